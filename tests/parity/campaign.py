@@ -27,7 +27,6 @@ from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.scenario.profiles import DataPlane
 
 from support.scenarios.random_networks.generator import scenario
-
 from .envelope import SEEDS, SEEDS_IN_DOUBT, Parting, as_held, partings, predicted
 
 _SPOILT_REAL_S = 0.1

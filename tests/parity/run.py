@@ -17,7 +17,6 @@ from pathlib import Path
 from multicast_harness._internal.engine.runner.pool import Pool
 
 from support.seeds import parse_seeds
-
 from .campaign import Campaign, Result, Status, written
 
 

@@ -14,7 +14,6 @@ import pytest
 
 from support.scenarios.random_networks.generator import scenario
 from support.seeds import parse_seeds
-
 from .campaign import Status, written
 
 SEEDS = parse_seeds(os.environ.get("PARITY_SEEDS", "0-15"))

@@ -10,7 +10,6 @@ from benchmarks.agreement.link_agreement_cases import generator as bonds
 from benchmarks.agreement.link_agreement_cases.networks import HOST, describe_network
 from support.scenarios.random_networks import generator as snooping
 from support.scenarios.random_networks.drawn import likely
-
 from .draft import GROUP, ON_OFF, Draft, Section, pick
 from .filters import draw_acl, draw_firewall
 

@@ -26,7 +26,6 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 
 from benchmarks.agreement.cluster_agreement_cases import comparison as clusters
 from benchmarks.agreement.fencing import states_of
-
 from .faults import SEND_INTERVAL_S, SILENT_KINDS, Kind, Phase
 from .generator import PATHS, Case
 from .networks import GATEWAY, HOST

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.text import abbreviate
+from .errors import ExitCode, HarnessError
+from .text import abbreviate
 
 _MAX_LISTED = 12
 

@@ -16,8 +16,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
-from multicast_harness._internal.errors import ExitCode, HostError, write_error
-from multicast_harness._internal.files import is_stream, write_atomically
+from .errors import ExitCode, HostError, write_error
+from .files import is_stream, write_atomically
 
 _HEAD_SIZE = 4096
 MANIFEST = ".mcast-checksums"

@@ -10,8 +10,8 @@ import os
 import sys
 from typing import TextIO
 
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.terminal import escape_controls
+from .errors import HostError
+from .terminal import escape_controls
 
 _HINT = "free up disk space, or redirect the output to another location"
 _PROGRESS_EVERY_S = {True: 1.0, False: 10.0}

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.api.scenarios import Source, variant_of
-from multicast_harness._internal.api.site_options import parse_site_options
-from multicast_harness._internal.changes.planned.origin import apply_to_origin
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.search.audit import run
-from multicast_harness._internal.search.audit.model import AuditResult
+from ..changes.planned.origin import apply_to_origin
+from ..engine.batch.coordinator import Batch
+from ..search.audit import run
+from ..search.audit.model import AuditResult
+from .scenarios import Source, variant_of
+from .site_options import parse_site_options
 
 
 def audit(

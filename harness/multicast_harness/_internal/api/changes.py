@@ -6,38 +6,25 @@ from collections.abc import Callable, Sequence
 from dataclasses import asdict, replace
 from pathlib import Path
 
-from multicast_harness._internal.api.scenarios import FilePath
-from multicast_harness._internal.api.site_options import as_strings, parse_site_options
-from multicast_harness._internal.changes.change_check.acceptance import (
-    Acceptance,
-    is_accepted,
-    parse_acceptance,
-)
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.gate import ChangeCheck
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.change_check.inputs.written_fix import with_stored_options
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.load_check import (
-    check_loading,
-    decline_to_load,
-    load_in_namespace,
-)
-from multicast_harness._internal.changes.change_check.losses import IntendedLoss, PossibleLoss, is_intended
-from multicast_harness._internal.changes.change_check.needs_check import NeedOptions
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.changes.tickets.check import (
-    CommandFile,
-    TicketCheck,
-    contains_commands,
-    describe_fragments,
-)
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.rollouts.procedures.ordering.order_check import check_order
-from multicast_harness._internal.site_options import SiteOptions
+from ..changes.change_check.acceptance import Acceptance, is_accepted, parse_acceptance
+from ..changes.change_check.check_result import CheckResult
+from ..changes.change_check.gate import ChangeCheck
+from ..changes.change_check.inputs.snapshot_files import read_snapshots
+from ..changes.change_check.inputs.written_fix import with_stored_options
+from ..changes.change_check.line_diff import Unverified
+from ..changes.change_check.load_check import check_loading, decline_to_load, load_in_namespace
+from ..changes.change_check.losses import IntendedLoss, PossibleLoss, is_intended
+from ..changes.change_check.needs_check import NeedOptions
+from ..changes.change_check.report import ChangeReport
+from ..changes.needs.flows import parse_named_flow
+from ..changes.tickets.check import CommandFile, TicketCheck, contains_commands, describe_fragments
+from ..engine.batch.coordinator import Batch
+from ..errors import ArgumentError
+from ..ingest.load import Site
+from ..rollouts.procedures.ordering.order_check import check_order
+from ..site_options import SiteOptions
+from .scenarios import FilePath
+from .site_options import as_strings, parse_site_options
 
 
 def check_change(  # noqa: PLR0913  one parameter for each option
@@ -140,7 +127,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         return TicketCheck(site=after, check=compare, evaluate=evaluate).run(tickets, undo, steps=steps)
     result = compare(before, after)
     if lab or (result.unverified and after.inputs.snapshots):
-        from multicast_harness._internal.replica import change_trial  # noqa: PLC0415  slow to import
+        from ..replica import change_trial  # noqa: PLC0415  slow to import
 
         if lab:
             result = change_trial.try_in_replicas(result, before, after, on_progress)

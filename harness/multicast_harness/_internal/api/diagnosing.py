@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from multicast_harness._internal.api.scenarios import FilePath
-from multicast_harness._internal.api.site_options import as_strings, parse_site_options
-from multicast_harness._internal.case.run import Case, diagnose_site
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles
-from multicast_harness._internal.ingest.load import load_site
-from multicast_harness._internal.site.flows import parse_flow
+from ..case.run import Case, diagnose_site
+from ..errors import ArgumentError
+from ..ingest.draft.measured_profiles import assign_profiles
+from ..ingest.load import load_site
+from ..site.flows import parse_flow
+from .scenarios import FilePath
+from .site_options import as_strings, parse_site_options
 
 DEFAULT_WITHIN_S = 15.0
 _NEED_PREFIXES = ("tcp:", "udp:")
@@ -73,7 +73,7 @@ def diagnose_case(  # noqa: PLR0913  one parameter for each option
         site.measured = assign_profiles(options.profile, site.switches)
     site = replace(site, flows=groups)
     if image and lab:
-        from multicast_harness._internal.replica.lab_corosync import LabCorosync  # noqa: PLC0415  Most cases need no replica.
+        from ..replica.lab_corosync import LabCorosync  # noqa: PLC0415  Most cases need no replica.
 
         LabCorosync.of(site).prepare_image(on_progress)  # A later error would only be noted in the report.
     return diagnose_site(

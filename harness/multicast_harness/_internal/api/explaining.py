@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from multicast_harness._internal.analysis.explanation import Explanation, trace
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Record, Started
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.api.inspecting import inspector_for
-from multicast_harness._internal.api.scenarios import Source, check_backend, plan_of
-from multicast_harness._internal.engine.runner import backends, plan_file
-from multicast_harness._internal.engine.runner.dispatch import observe
-from multicast_harness._internal.engine.runner.folder import PLAN, check_folder
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.source.duration import parse
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..analysis.explanation import Explanation, trace
+from ..analysis.observations.history import History
+from ..analysis.observations.model import Record, Started
+from ..analysis.observations.record import read
+from ..engine.runner import backends, plan_file
+from ..engine.runner.dispatch import observe
+from ..engine.runner.folder import PLAN, check_folder
+from ..engine.runner.outcome import Outcome
+from ..engine.runner.predict import Prediction
+from ..errors import ArgumentError
+from ..plan.types.model import Cast, Plan, PlanStream
+from ..plan.workloads.probe_replies import all_reply_streams
+from ..scenario.loader import LoadedVariant
+from ..scenario.source import closest
+from ..scenario.source.duration import parse
+from ..scenario.source.duration import text as seconds
+from .inspecting import inspector_for
+from .scenarios import Source, check_backend, plan_of
 
 _LISTED = 8
 """The maximum number of streams to list when the user has to choose a stream."""

@@ -5,27 +5,26 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.api.scenarios import Source, check_backend, plan_of, variant_of
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.fix_commands import FixCommands
-from multicast_harness._internal.emit.data import switches
-from multicast_harness._internal.engine.batch.alternatives import plan_sensitivity
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.sensitivity import Sensitivity, vendor_defaults
-from multicast_harness._internal.engine.runner.session import RunRequest
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.relevance import relevant_assumptions
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.search.fix.result import FixResult, LabProof
-from multicast_harness._internal.search.fix.search import (
+from ..analysis.verdicts.model import Status
+from ..assumptions import Assumption, AssumptionCode
+from ..changes.fix_commands import FixCommands
+from ..emit.data import switches
+from ..engine.batch.alternatives import plan_sensitivity
+from ..engine.batch.coordinator import Batch
+from ..engine.runner import backends
+from ..engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
+from ..engine.runner.outcome import Outcome
+from ..engine.runner.pool import Pool
+from ..engine.runner.sensitivity import Sensitivity, vendor_defaults
+from ..engine.runner.session import RunRequest
+from ..errors import HostError
+from ..plan.build import build
+from ..plan.relevance import relevant_assumptions
+from ..plan.types.model import Plan
+from ..scenario.loader import LoadedVariant
+from ..scenario.model import VariantRole
+from ..search.fix.result import FixResult, LabProof
+from ..search.fix.search import (
     Fix,
     SearchResult,
     apply_changes,
@@ -34,8 +33,9 @@ from multicast_harness._internal.search.fix.search import (
     inconclusive_results,
     predicted_status,
 )
-from multicast_harness._internal.search.fix.side_effects import unproven_effects
-from multicast_harness._internal.site_options import resolve_platform
+from ..search.fix.side_effects import unproven_effects
+from ..site_options import resolve_platform
+from .scenarios import Source, check_backend, plan_of, variant_of
 
 _EXPECTS_FAULT = (
     'the variant {} has the role "fault", so its expectations describe the symptom; '

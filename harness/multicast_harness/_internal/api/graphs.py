@@ -10,10 +10,10 @@ from collections.abc import Container, Iterator, Mapping
 from itertools import count, takewhile
 from typing import TYPE_CHECKING, Any, cast
 
-from multicast_harness._internal.api.scenarios import Source, plan_of, variant_of
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.scenario.source import closest, to_data
+from ..errors import ArgumentError
+from ..plan.types.model import Plan, PlanHost
+from ..scenario.source import closest, to_data
+from .scenarios import Source, plan_of, variant_of
 
 if TYPE_CHECKING:
     import networkx

@@ -6,35 +6,21 @@ import os
 from collections.abc import Iterable
 from pathlib import Path
 
-from multicast_harness._internal.api.scenarios import FilePath, store_scenario
-from multicast_harness._internal.api.site_options import parse_site_options
-from multicast_harness._internal.changes.planned.origin import (
-    fencing_policy,
-    measured_profiles,
-    with_origin,
-)
-from multicast_harness._internal.errors import ArgumentError, ScenarioError
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.draft.measured_profiles import assign_profiles, split_option
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.draft.reimport.updates import (
-    has_multihomed_node,
-    read_node_vlans,
-    read_used_ports,
-    vlans_in,
-)
-from multicast_harness._internal.ingest.draft.text import scenario_text
-from multicast_harness._internal.ingest.file_parser import FileStatus
-from multicast_harness._internal.ingest.load import Site, load_site
-from multicast_harness._internal.ingest.valid_draft import (
-    ValidDraft,
-    draft_site,
-    valid_draft,
-    with_profiles,
-)
-from multicast_harness._internal.scenario.loader import LoadedVariant, examine
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from ..changes.planned.origin import fencing_policy, measured_profiles, with_origin
+from ..errors import ArgumentError, ScenarioError
+from ..ingest.bundles import InputFileError
+from ..ingest.draft.measured_profiles import assign_profiles, split_option
+from ..ingest.draft.model import Draft
+from ..ingest.draft.progress import named_switches
+from ..ingest.draft.reimport.updates import has_multihomed_node, read_node_vlans, read_used_ports, vlans_in
+from ..ingest.draft.text import scenario_text
+from ..ingest.file_parser import FileStatus
+from ..ingest.load import Site, load_site
+from ..ingest.valid_draft import ValidDraft, draft_site, valid_draft, with_profiles
+from ..scenario.loader import LoadedVariant, examine
+from ..site_options import NO_OPTIONS, SiteOptions
+from .scenarios import FilePath, store_scenario
+from .site_options import parse_site_options
 
 
 def import_configurations(

@@ -6,28 +6,20 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.api.changes import (
-    apply_acceptances,
-    command_files,
-    complete_options,
-    need_options,
-)
-from multicast_harness._internal.api.scenarios import FilePath
-from multicast_harness._internal.api.site_options import as_strings, parse_site_options
-from multicast_harness._internal.changes.change_check.acceptance import parse_acceptance
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.load_check import (
-    decline_to_load,
-    load_in_namespace,
-)
-from multicast_harness._internal.changes.change_check.losses import IntendedLoss
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.rollouts.rehearsal.end_state import EndStateCheck
-from multicast_harness._internal.rollouts.rehearsal.given_steps import read_steps
-from multicast_harness._internal.rollouts.rehearsal.inputs import read_inputs
-from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
-from multicast_harness._internal.rollouts.rehearsal.workflow import RehearsalRequest, run_rehearsal
+from ..changes.change_check.acceptance import parse_acceptance
+from ..changes.change_check.check_result import CheckResult
+from ..changes.change_check.load_check import decline_to_load, load_in_namespace
+from ..changes.change_check.losses import IntendedLoss
+from ..changes.change_check.report import ChangeReport
+from ..errors import ArgumentError
+from ..rollouts.rehearsal.end_state import EndStateCheck
+from ..rollouts.rehearsal.given_steps import read_steps
+from ..rollouts.rehearsal.inputs import read_inputs
+from ..rollouts.rehearsal.result import Rehearsal
+from ..rollouts.rehearsal.workflow import RehearsalRequest, run_rehearsal
+from .changes import apply_acceptances, command_files, complete_options, need_options
+from .scenarios import FilePath
+from .site_options import as_strings, parse_site_options
 
 
 def rehearse(  # noqa: PLR0913  one parameter for each option

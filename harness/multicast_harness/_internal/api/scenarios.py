@@ -11,21 +11,21 @@ from pathlib import Path
 from typing import Any
 
 from multicast_harness import shipped
-from multicast_harness._internal.engine.batch.alternatives import with_alternatives
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner import predict as prediction
-from multicast_harness._internal.engine.runner.events import Listener, ignore
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.errors import ArgumentError, write_error
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import SUFFIX, LoadedVariant, load
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.variant_path import split
+from ..engine.batch.alternatives import with_alternatives
+from ..engine.common.real_switch import RealSwitch
+from ..engine.runner import backends
+from ..engine.runner import predict as prediction
+from ..engine.runner.events import Listener, ignore
+from ..engine.runner.folder import DEFAULT_PARENT
+from ..engine.runner.outcome import Outcome
+from ..engine.runner.predict import Prediction
+from ..errors import ArgumentError, write_error
+from ..files import write_atomically
+from ..plan.build import build
+from ..plan.types.model import Plan
+from ..scenario.loader import SUFFIX, LoadedVariant, load
+from ..scenario.source import closest
+from ..scenario.variant_path import split
 
 FilePath = str | os.PathLike[str]
 Source = LoadedVariant | Plan | FilePath
@@ -180,9 +180,9 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     unless ``allow_other_hosts`` is true.
     ``alternatives`` has the same meaning as for ``predict``.
     """
-    from multicast_harness._internal.api.inspecting import inspector_for  # noqa: PLC0415
-    from multicast_harness._internal.engine.runner.dispatch import Runs  # noqa: PLC0415  predictions need no lab code
-    from multicast_harness._internal.engine.runner.session import RunRequest  # noqa: PLC0415
+    from ..engine.runner.dispatch import Runs  # noqa: PLC0415  predictions need no lab code
+    from ..engine.runner.session import RunRequest  # noqa: PLC0415
+    from .inspecting import inspector_for  # noqa: PLC0415
 
     plan = plan_of(scenario, seed)
     switch = None

@@ -8,17 +8,17 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.api.scenarios import FilePath, Source, check_backend, plan_of, variant_of
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.search.faults.expectations import ScenarioSubject
-from multicast_harness._internal.search.faults.loop import Budget, Search, Subject
-from multicast_harness._internal.search.faults.nemesis import Experiment, FunctionSubject, Invariant
-from multicast_harness._internal.search.faults.result import SearchResult
-from multicast_harness._internal.search.faults.space import Faults
+from ..engine.runner import backends
+from ..engine.runner.folder import DEFAULT_PARENT
+from ..engine.runner.request import RunRequest
+from ..errors import ArgumentError
+from ..scenario.loader import LoadedVariant
+from ..search.faults.expectations import ScenarioSubject
+from ..search.faults.loop import Budget, Search, Subject
+from ..search.faults.nemesis import Experiment, FunctionSubject, Invariant
+from ..search.faults.result import SearchResult
+from ..search.faults.space import Faults
+from .scenarios import FilePath, Source, check_backend, plan_of, variant_of
 
 SCHEDULES_FOLDER = "fault-schedules"
 _RUNS_FOLDER = ".search"

@@ -7,18 +7,13 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.api.scenarios import FilePath
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.image_sources import SourceKind, parse_source
-from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
-from multicast_harness._internal.site_options import (
-    MULTICAST_STATES,
-    NO_FENCING,
-    SiteOptions,
-    resolve_platform,
-)
+from ..errors import ArgumentError
+from ..image_sources import SourceKind, parse_source
+from ..plan.types.fencing import FencingKind
+from ..scenario.source import closest
+from ..site.host_settings.tools import TOOL_CHOICES
+from ..site_options import MULTICAST_STATES, NO_FENCING, SiteOptions, resolve_platform
+from .scenarios import FilePath
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)
 
@@ -73,7 +68,7 @@ def _complete_image(text: str) -> str:
 
 def platform_names() -> list[str]:
     """Return the names of the configuration formats."""
-    from multicast_harness._internal.ingest.configs.read import PLATFORMS  # noqa: PLC0415  Scenarios need no parsers.
+    from ..ingest.configs.read import PLATFORMS  # noqa: PLC0415  Scenarios need no parsers.
 
     return [platform.name for platform in PLATFORMS]
 

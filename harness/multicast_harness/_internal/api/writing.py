@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.api.scenarios import FilePath
-from multicast_harness._internal.changes.planned.folder import UnwritableFixError, WrittenFix, write_change
-from multicast_harness._internal.site.changes import SiteChange
+from ..changes.planned.folder import UnwritableFixError, WrittenFix, write_change
+from ..site.changes import SiteChange
+from .scenarios import FilePath
 
 
 def write_fix(change: SiteChange | None, folder: FilePath) -> WrittenFix:

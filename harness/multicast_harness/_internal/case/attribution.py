@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.analysis.explanation.model import Explanation, HopKind
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.port_faults import access_port
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.case.forecast import cluster_of
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED
-from multicast_harness._internal.plan.topology.separation import find_separating_faults
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.search.fix.model import CandidateChange, Permitted, Place, Risk
-from multicast_harness._internal.site.port_flags import PORT_FLAGS
+from ..analysis.explanation.model import Explanation, HopKind
+from ..analysis.explanation.network_state import NetworkState
+from ..analysis.explanation.port_faults import access_port
+from ..analysis.observations.history import History
+from ..analysis.verdicts.phrases import listed
+from ..diagnosis.cause_types import FaultSite
+from ..diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED
+from ..plan.topology.separation import find_separating_faults
+from ..plan.types.disconnections import DisconnectionKind
+from ..plan.types.model import Plan
+from ..scenario.profiles import DataPlane
+from ..search.fix.model import CandidateChange, Permitted, Place, Risk
+from ..site.port_flags import PORT_FLAGS
+from .forecast import cluster_of
 
 Keys = tuple[str, ...]
 """The keys of the causes that one change can fix.

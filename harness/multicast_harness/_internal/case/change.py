@@ -5,19 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.case.presentation.content import CaseFix, FixStep
-from multicast_harness._internal.case.proposals import Proposal
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.emit.site_change import describe_test
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import (
-    CommandStatus,
-    FilePatch,
-    SiteChange,
-    SiteEdit,
-    SwitchCommands,
-)
+from ..changes.planned.apply import apply_change
+from ..diagnosis.cause_types import FaultSite
+from ..emit.site_change import describe_test
+from ..ingest.load import Site
+from ..site.changes import CommandStatus, FilePatch, SiteChange, SiteEdit, SwitchCommands
+from .presentation.content import CaseFix, FixStep
+from .proposals import Proposal
 
 
 def with_applied_change(fix: CaseFix, site: Site) -> CaseFix:

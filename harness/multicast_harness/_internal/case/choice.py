@@ -6,31 +6,26 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from multicast_harness._internal.case import configured_faults, multicast_fixes, peer_fix
-from multicast_harness._internal.case.change import with_tested_steps
-from multicast_harness._internal.case.presentation.content import CaseFix, FixStep
-from multicast_harness._internal.case.proposals import (
-    ChosenFix,
-    Proposal,
-    describe_nodes,
-    group_by_nodes,
-)
-from multicast_harness._internal.case.ranking import Ranking, Selection
-from multicast_harness._internal.case.reading import Reading
-from multicast_harness._internal.case.recommendation import causes_to_fix
-from multicast_harness._internal.case.simulation import Simulation
-from multicast_harness._internal.case.site_needs import SiteNeeds, describe_needs
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.running_state import with_daemons
-from multicast_harness._internal.diagnosis.cause_types import Cause, Level
-from multicast_harness._internal.diagnosis.causes import MODELLED_CAUSES
-from multicast_harness._internal.diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import START_COROSYNC, FilePatch, HostCommands, SwitchCommands
-from multicast_harness._internal.text import join_names
+from ..changes.needs.delivery import Health
+from ..changes.needs.running_state import with_daemons
+from ..diagnosis.cause_types import Cause, Level
+from ..diagnosis.causes import MODELLED_CAUSES
+from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
+from ..errors import HarnessError
+from ..facts.hosts import Interface
+from ..health.observation import observe
+from ..ingest.load import Site
+from ..site.changes import START_COROSYNC, FilePatch, HostCommands, SwitchCommands
+from ..text import join_names
+from . import configured_faults, multicast_fixes, peer_fix
+from .change import with_tested_steps
+from .presentation.content import CaseFix, FixStep
+from .proposals import ChosenFix, Proposal, describe_nodes, group_by_nodes
+from .ranking import Ranking, Selection
+from .reading import Reading
+from .recommendation import causes_to_fix
+from .simulation import Simulation
+from .site_needs import SiteNeeds, describe_needs
 
 _FIRST_LINK = "link0"
 _IMPAIRS_NEED = "according to the files, this fix impairs other traffic; rehearse it to see which"

@@ -11,34 +11,30 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.attribution import Keys, attributed_cause, node_port_title
-from multicast_harness._internal.case.change import propose
-from multicast_harness._internal.case.host_corrections import (
-    HostCorrection,
-    host_corrections,
-    rename_cards,
-)
-from multicast_harness._internal.case.presentation.content import Reproduction, ReproductionStatus
-from multicast_harness._internal.case.proposals import Proposal
-from multicast_harness._internal.case.ranking import Ranking, Selection
-from multicast_harness._internal.case.reading import Reading
-from multicast_harness._internal.case.repair import Repair, untested_repairs
-from multicast_harness._internal.case.simulation import MODEL, Simulation
-from multicast_harness._internal.case.site_needs import SiteNeeds, describe_needs
-from multicast_harness._internal.changes.needs.assessment import NeedResult
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.evidence import current_card_names
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
-from multicast_harness._internal.changes.planned.path_patches import mesh_routes
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
-from multicast_harness._internal.emit.comparison import ALLOWED
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import FilePatch, SettingKey, SiteChange, SwitchCommands
-from multicast_harness._internal.text import join_names
+from ..assumptions import AssumptionCode
+from ..changes.needs.assessment import NeedResult
+from ..changes.needs.delivery import Health
+from ..changes.needs.evidence import current_card_names
+from ..changes.planned.apply import apply_change
+from ..changes.planned.files import NoPatchError, PlannedFiles
+from ..changes.planned.path_patches import mesh_routes
+from ..diagnosis.cause_types import FaultSite
+from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
+from ..emit.comparison import ALLOWED
+from ..errors import HarnessError
+from ..ingest.load import Site
+from ..site.changes import FilePatch, SettingKey, SiteChange, SwitchCommands
+from ..text import join_names
+from .attribution import Keys, attributed_cause, node_port_title
+from .change import propose
+from .host_corrections import HostCorrection, host_corrections, rename_cards
+from .presentation.content import Reproduction, ReproductionStatus
+from .proposals import Proposal
+from .ranking import Ranking, Selection
+from .reading import Reading
+from .repair import Repair, untested_repairs
+from .simulation import MODEL, Simulation
+from .site_needs import SiteNeeds, describe_needs
 
 _MAX_SWITCH_CHANGES = 8
 _TEXT = "The input shows no running state to reproduce, but the configuration files imply a fault."

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.case.forecast import SHORT_S, Forecast, cluster_of, forecast, until
-from multicast_harness._internal.case.loss_trace import trace_losses
-from multicast_harness._internal.diagnosis.traffic import Traffic
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.search.fix.model import CandidateChange, Risk
-from multicast_harness._internal.search.fix.search import apply_changes, is_healthy
-from multicast_harness._internal.testing.trial import Edit, TimedBatch, edited
+from ..diagnosis.traffic import Traffic
+from ..health.symptom import Symptom
+from ..plan.build import build
+from ..scenario.loader import LoadedVariant
+from ..scenario.source import Data
+from ..search.fix.model import CandidateChange, Risk
+from ..search.fix.search import apply_changes, is_healthy
+from ..testing.trial import Edit, TimedBatch, edited
+from .forecast import SHORT_S, Forecast, cluster_of, forecast, until
+from .loss_trace import trace_losses
 
 FILTERED_KEY = "all-multicast-filtered"
 FILTERED_TEXT = "the network drops all multicast between the nodes, and delivers unicast"

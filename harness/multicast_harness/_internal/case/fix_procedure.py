@@ -6,24 +6,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from multicast_harness._internal.case.presentation.content import (
-    CaseFix,
-    FixAction,
-    FixLine,
-    FixStep,
-    LineKind,
-)
-from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    ONLY_WAITS,
-    CommandBlock,
-    CommandKind,
-    Instructions,
-)
-from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
-from multicast_harness._internal.testing.trial import OnProgress
+from ..changes.planned.folder import planned_site
+from ..errors import HarnessError
+from ..ingest.load import Site
+from ..rollouts.procedures.instructions.model import ONLY_WAITS, CommandBlock, CommandKind, Instructions
+from ..rollouts.procedures.prediction import predict_instructions
+from ..testing.trial import OnProgress
+from .presentation.content import CaseFix, FixAction, FixLine, FixStep, LineKind
 
 _WAIT = FixLine(LineKind.WAIT, "until the nodes have settled")
 

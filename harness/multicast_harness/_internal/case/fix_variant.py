@@ -8,21 +8,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.case.forecast import (
-    import_site,
-    load_draft,
-    without_guessed_snooping,
-)
-from multicast_harness._internal.case.proposals import ChosenFix
-from multicast_harness._internal.changes.planned.folder import planned_site, with_loaded_edits
-from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.source import Data, parse, to_data
-from multicast_harness._internal.search.fix.model import CandidateChange
-from multicast_harness._internal.search.fix.search import apply_changes
-from multicast_harness._internal.testing.scenario_data import scenario_sections, variant_changes
-from multicast_harness._internal.testing.trial import GENERATED, Edit, edited
+from ..changes.planned.folder import planned_site, with_loaded_edits
+from ..ingest.edited_archives import has_edited_front_end
+from ..ingest.load import Site
+from ..scenario.loader import LoadedVariant
+from ..scenario.source import Data, parse, to_data
+from ..search.fix.model import CandidateChange
+from ..search.fix.search import apply_changes
+from ..testing.scenario_data import scenario_sections, variant_changes
+from ..testing.trial import GENERATED, Edit, edited
+from .forecast import import_site, load_draft, without_guessed_snooping
+from .proposals import ChosenFix
 
 _SOURCE_KEYS = frozenset({"line", "lines"})
 """The keys that cite the input. They differ in every patched file, and have no effect."""

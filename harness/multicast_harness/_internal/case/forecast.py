@@ -7,36 +7,26 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.availability import Availability, clipped
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.traffic import Traffic
-from multicast_harness._internal.health.comparison import Aspect, HealthPattern, Property
-from multicast_harness._internal.health.losses import Losses
-from multicast_harness._internal.health.measurement import (
-    RunHealth,
-    links_by_node,
-    measure_health,
-    run_differences,
-)
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.text import scenario_text
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.valid_draft import (
-    ValidDraft,
-    draft_site,
-    valid_draft,
-    with_profiles,
-)
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.testing.trial import Edit, TimedBatch, duration, edited
+from ..analysis.observations.history import History
+from ..analysis.verdicts.availability import Availability, clipped
+from ..analysis.verdicts.model import Status, Verdict
+from ..assumptions import Assumption, AssumptionCode
+from ..diagnosis.traffic import Traffic
+from ..health.comparison import Aspect, HealthPattern, Property
+from ..health.losses import Losses
+from ..health.measurement import RunHealth, links_by_node, measure_health, run_differences
+from ..health.symptom import Symptom, View
+from ..ingest.draft.model import DraftNode
+from ..ingest.draft.text import scenario_text
+from ..ingest.load import Site
+from ..ingest.valid_draft import ValidDraft, draft_site, valid_draft, with_profiles
+from ..plan.build import build
+from ..plan.types.model import Plan
+from ..plan.workloads.corosync import PlanCorosync
+from ..scenario.loader import BASE, LoadedVariant, load
+from ..scenario.source import Data
+from ..site.cluster import Transport
+from ..testing.trial import Edit, TimedBatch, duration, edited
 
 SETTLED_S = 45.0
 """The time by which a healthy cluster has formed."""

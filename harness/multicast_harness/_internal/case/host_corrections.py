@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.case.attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
-from multicast_harness._internal.changes.needs.card_names import with_card_names
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.changes.planned.files import PlannedFiles, device_path
-from multicast_harness._internal.changes.planned.firewalls import is_firewall_file
-from multicast_harness._internal.changes.planned.network import host_network_files
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.ceph import CephConfig
-from multicast_harness._internal.site.changes import HostCommands
-from multicast_harness._internal.site.host_settings.interfaces import bond_options
+from ..changes.needs.card_names import with_card_names
+from ..changes.needs.state import SiteState, link_addresses
+from ..changes.planned.files import PlannedFiles, device_path
+from ..changes.planned.firewalls import is_firewall_file
+from ..changes.planned.network import host_network_files
+from ..diagnosis.cause_types import FaultSite
+from ..ingest.site_network.hosts import Host, OwnAddress
+from ..net.wire.membership import Address
+from ..secrets import HIDDEN
+from ..site.ceph import CephConfig
+from ..site.changes import HostCommands
+from ..site.host_settings.interfaces import bond_options
+from .attribution import SIZE_CAUSES, VLAN_CAUSES, Keys
 
 _ADDRESS_CAUSES = ("address-missing",)
 _PREFIX, _VLAN, _MTU, _MODE = "prefix length", "VLAN ID", "MTU", "bond mode"

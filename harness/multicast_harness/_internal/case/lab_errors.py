@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.runner.backends import without_backend_option
-from multicast_harness._internal.errors import HarnessError, ScenarioError
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.terminal import replace_unprintable
+from ..engine.runner.backends import without_backend_option
+from ..errors import HarnessError, ScenarioError
+from ..secrets import redact
+from ..terminal import replace_unprintable
 
 
 def describe_error(error: HarnessError) -> str:

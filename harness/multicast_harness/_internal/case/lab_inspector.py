@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.model import HostChecked
-from multicast_harness._internal.collect.namespace import list_namespace_state
-from multicast_harness._internal.site.flows import Flow
+from ..analysis.observations.model import HostChecked
+from ..collect.namespace import list_namespace_state
+from ..site.flows import Flow
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage
+    from ..analysis.explanation.lab_hosts.passages import Passage
 
 
 class LabInspector:
@@ -23,8 +23,8 @@ class LabInspector:
 
     def diagnose(self, file: Path, passages: Sequence[Passage], at_s: float) -> Iterator[HostChecked]:
         """Evaluate a recorded state for each passage. A passage through unknown interfaces is omitted."""
-        from multicast_harness._internal.diagnosis.passage import check_passage  # noqa: PLC0415  slow to import
-        from multicast_harness._internal.ingest.load import load_site  # noqa: PLC0415
+        from ..diagnosis.passage import check_passage  # noqa: PLC0415  slow to import
+        from ..ingest.load import load_site  # noqa: PLC0415
 
         facts = load_site([file]).outputs().facts
         for passage in passages:

@@ -10,37 +10,26 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.case.forecast import (
-    LONG_S,
-    SETTLED_S,
-    Forecast,
-    cluster_of,
-    load_draft,
-    node_names,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
-from multicast_harness._internal.diagnosis.traffic import Traffic
-from multicast_harness._internal.engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.health.comparison import HealthPattern
-from multicast_harness._internal.health.losses import Losses
-from multicast_harness._internal.health.measurement import run_differences
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.draft.measured_profiles import (
-    SelectedDefault,
-    list_alternatives,
-    with_selected_default,
-)
-from multicast_harness._internal.ingest.valid_draft import ValidDraft
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.testing.trial import Edit, TimedBatch, duration, edited
+from ..diagnosis.topics.hosts.link_directions import Delivery
+from ..diagnosis.traffic import Traffic
+from ..engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
+from ..errors import ScenarioError
+from ..health.comparison import HealthPattern
+from ..health.losses import Losses
+from ..health.measurement import run_differences
+from ..health.symptom import Symptom
+from ..ingest.draft.measured_profiles import SelectedDefault, list_alternatives, with_selected_default
+from ..ingest.valid_draft import ValidDraft
+from ..plan.build import build
+from ..plan.types.model import Plan
+from ..plan.workloads.corosync import PlanCorosync
+from ..scenario.loader import LoadedVariant
+from ..scenario.source import Data
+from ..testing.trial import Edit, TimedBatch, duration, edited
+from .forecast import LONG_S, SETTLED_S, Forecast, cluster_of, load_draft, node_names
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.changes.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
+    from ..changes.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
 
 _TRACE = "loss-trace"
 _MIN_LOSS_S = 5.0
@@ -109,8 +98,8 @@ def with_directions(predicted: Forecast, observed: Symptom, batch: TimedBatch, t
 
 def _probe(variant: LoadedVariant, cluster: PlanCorosync, batch: TimedBatch) -> DeliveryResult:
     """Replace a cluster that has one link with probes that use its group and its ports, and predict them."""
-    from multicast_harness._internal.changes.needs.delivery_check import measure_delivery  # noqa: PLC0415  loads the needs
-    from multicast_harness._internal.changes.needs.workload import Workload  # noqa: PLC0415
+    from ..changes.needs.delivery_check import measure_delivery  # noqa: PLC0415  loads the needs
+    from ..changes.needs.workload import Workload  # noqa: PLC0415
 
     (link,) = cluster.knet.links
     workload = Workload(transport=cluster.transport.value, is_multicast=False, port=cluster.port)

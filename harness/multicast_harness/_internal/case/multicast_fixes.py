@@ -6,18 +6,18 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from multicast_harness._internal.case.change import propose
-from multicast_harness._internal.case.presentation.content import FixStep
-from multicast_harness._internal.case.proposals import Proposal, describe_nodes
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.needs.lost_multicast import shows_lost_multicast
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
-from multicast_harness._internal.changes.planned.unicast import change_transport, unicast_transports
-from multicast_harness._internal.diagnosis.cause_types import Cause, Level
-from multicast_harness._internal.diagnosis.topics.simulation import QUERIER_CAUSES
-from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
-from multicast_harness._internal.site.changes import HostCommands
+from ..changes.needs.lost_multicast import shows_lost_multicast
+from ..changes.needs.state import SiteState, link_addresses
+from ..changes.planned.files import NoPatchError, PlannedFiles
+from ..changes.planned.unicast import change_transport, unicast_transports
+from ..diagnosis.cause_types import Cause, Level
+from ..diagnosis.topics.simulation import QUERIER_CAUSES
+from ..ingest.draft.hosts.uplinks import uplink_at
+from ..site.changes import HostCommands
+from .change import propose
+from .presentation.content import FixStep
+from .proposals import Proposal, describe_nodes
+from .site_needs import SiteNeeds
 
 _FILTERED = "all-multicast-filtered"
 _ON_SWITCHES = (*QUERIER_CAUSES, "port-filters-igmp", "port-filters-multicast")

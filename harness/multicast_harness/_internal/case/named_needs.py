@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.case.simulation import MODEL
-from multicast_harness._internal.case.site_needs import SiteNeeds, describe_needs
-from multicast_harness._internal.changes.needs.cluster_versions import NoClusterError
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.load import Site
+from ..assumptions import Assumption, AssumptionCode
+from ..changes.needs.cluster_versions import NoClusterError
+from ..errors import ArgumentError
+from ..ingest.load import Site
+from .simulation import MODEL
+from .site_needs import SiteNeeds, describe_needs
 
 
 def doubt_unmet_flows(site: Site) -> list[Assumption]:

@@ -10,25 +10,21 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
-from multicast_harness._internal.case.change import propose
-from multicast_harness._internal.case.proposals import Proposal
-from multicast_harness._internal.case.reading import Reading, is_only_configuration
-from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.changes.planned.cluster import (
-    align_copy,
-    replace_value,
-    update_stale_copies,
-)
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
-from multicast_harness._internal.changes.planned.path_patches import proxmox_rules
-from multicast_harness._internal.changes.planned.peer_files import peer_patches
-from multicast_harness._internal.changes.planned.peer_ports import peer_commands
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import FilePatch
-from multicast_harness._internal.text import join_names
+from ..changes.needs.state import SiteState, link_addresses
+from ..changes.planned.cluster import align_copy, replace_value, update_stale_copies
+from ..changes.planned.files import NoPatchError, PlannedFiles
+from ..changes.planned.path_patches import proxmox_rules
+from ..changes.planned.peer_files import peer_patches
+from ..changes.planned.peer_ports import peer_commands
+from ..diagnosis.cause_types import FaultSite
+from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
+from ..ingest.load import Site
+from ..site.changes import FilePatch
+from ..text import join_names
+from .change import propose
+from .proposals import Proposal
+from .reading import Reading, is_only_configuration
+from .site_needs import SiteNeeds
 
 _MAX_CANDIDATES = 24
 """The limit for the hosts, and again for the switches."""

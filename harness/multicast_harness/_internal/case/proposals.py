@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.case.presentation.content import CaseFix
-from multicast_harness._internal.diagnosis.cause_types import Cause, FaultSite
-from multicast_harness._internal.diagnosis.topics.simulation import ModelFinding
-from multicast_harness._internal.search.fix.model import CandidateChange
-from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.text import all_nodes, join_names
+from ..diagnosis.cause_types import Cause, FaultSite
+from ..diagnosis.topics.simulation import ModelFinding
+from ..search.fix.model import CandidateChange
+from ..site.changes import SiteChange
+from ..text import all_nodes, join_names
+from .presentation.content import CaseFix
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, eq=False)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.case.proposals import Proposal
-from multicast_harness._internal.case.site_needs import NeedEffect, SiteNeeds
-from multicast_harness._internal.changes.planned.apply import apply_change
-from multicast_harness._internal.changes.planned.firewalls import is_firewall_file
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.site.changes import FilePatch, SiteChange, SiteEdit, SwitchCommands
+from ..changes.planned.apply import apply_change
+from ..changes.planned.firewalls import is_firewall_file
+from ..diagnosis.cause_types import FaultSite
+from ..ingest.load import Site
+from ..site.changes import FilePatch, SiteChange, SiteEdit, SwitchCommands
+from .proposals import Proposal
+from .site_needs import NeedEffect, SiteNeeds
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,33 +7,30 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.diagnosis import Cause, diagnose, verdict
-from multicast_harness._internal.diagnosis.assessment import Assessment, NextStep, assess
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.formatting import cause_data, fact_data
-from multicast_harness._internal.diagnosis.incidents.current_state import latest_status
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.diagnosis.review.health import shows_health
-from multicast_harness._internal.diagnosis.review.leads import find_leads, next_check
-from multicast_harness._internal.diagnosis.review.limits import covers_recent_period
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import ClusterStatus
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen, Fact, Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
-    CorosyncUnreachable,
-    ServiceState,
-)
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.ingest.bundles import STDIN, Inputs, MemberKind, Unread
-from multicast_harness._internal.ingest.material import LineKey, Material
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.verdict import decide
+from ..assumptions import Assumption, AssumptionCode, AssumptionKind
+from ..diagnosis import Cause, diagnose, verdict
+from ..diagnosis.assessment import Assessment, NextStep, assess
+from ..diagnosis.fact_index import FactIndex
+from ..diagnosis.formatting import cause_data, fact_data
+from ..diagnosis.incidents.current_state import latest_status
+from ..diagnosis.incidents.types import Timeline
+from ..diagnosis.review.health import shows_health
+from ..diagnosis.review.leads import find_leads, next_check
+from ..diagnosis.review.limits import covers_recent_period
+from ..diagnosis.review.summary import review
+from ..diagnosis.topics.hosts.host_paths import ClusterStatus
+from ..errors import ExitCode
+from ..facts import ClusterLink, ClusterSeen, Fact, Place
+from ..facts.gaps import Gap, GapKind
+from ..facts.hosts import CorosyncUnreachable, ServiceState
+from ..facts.logs import NodeLog
+from ..facts.names import join_names
+from ..health.observation import observe
+from ..ingest.bundles import STDIN, Inputs, MemberKind, Unread
+from ..ingest.material import LineKey, Material
+from ..ingest.outputs.base.parsed_output import ParsedOutput
+from ..terminal import replace_unprintable
+from ..verdict import decide
 
 _ESSENTIAL_COMMANDS = (
     "ip ",

@@ -5,33 +5,27 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.case.filtered_network import FILTERED_KEY
-from multicast_harness._internal.case.presentation.content import CaseFix, FixStep, ReproductionStatus
-from multicast_harness._internal.case.proposals import Proposal, group_by_nodes
-from multicast_harness._internal.case.reading import Reading
-from multicast_harness._internal.case.repair import Repair
-from multicast_harness._internal.case.simulation import Simulation
-from multicast_harness._internal.diagnosis.cause_types import Cause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.firewall.firewall_advice import advise
-from multicast_harness._internal.diagnosis.topics.firewall.flows import HostFlow, filtered_flows
-from multicast_harness._internal.diagnosis.topics.ports.status_findings import failed_ports
-from multicast_harness._internal.emit.port_recovery import enable_commands, recovery_commands
-from multicast_harness._internal.facts import HostFilter
-from multicast_harness._internal.facts.disable_reasons import DISABLE_REASONS
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.switch_state import PortState
-from multicast_harness._internal.search.fix.model import CandidateChange
-from multicast_harness._internal.site.changes import (
-    START_COROSYNC,
-    HostCommands,
-    ManualEdit,
-    SiteChange,
-    SiteEdit,
-)
-from multicast_harness._internal.site.openings import FRONT_END_PROGRAMS
-from multicast_harness._internal.verdict import Claim, Context, decide
+from ..assumptions import Assumption
+from ..diagnosis.cause_types import Cause
+from ..diagnosis.fact_index import FactIndex
+from ..diagnosis.topics.firewall.firewall_advice import advise
+from ..diagnosis.topics.firewall.flows import HostFlow, filtered_flows
+from ..diagnosis.topics.ports.status_findings import failed_ports
+from ..emit.port_recovery import enable_commands, recovery_commands
+from ..facts import HostFilter
+from ..facts.disable_reasons import DISABLE_REASONS
+from ..facts.names import join_names
+from ..facts.switch_state import PortState
+from ..search.fix.model import CandidateChange
+from ..site.changes import START_COROSYNC, HostCommands, ManualEdit, SiteChange, SiteEdit
+from ..site.openings import FRONT_END_PROGRAMS
+from ..verdict import Claim, Context, decide
+from .filtered_network import FILTERED_KEY
+from .presentation.content import CaseFix, FixStep, ReproductionStatus
+from .proposals import Proposal, group_by_nodes
+from .reading import Reading
+from .repair import Repair
+from .simulation import Simulation
 
 _NOT_REPRODUCED = (
     "this fix removes a failure that the model predicts, but was not tested on an observed symptom"

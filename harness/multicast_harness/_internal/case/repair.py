@@ -8,40 +8,30 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import groupby
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.case.attribution import (
-    Keys,
-    changed_sites,
-    is_host_bridge,
-    removed_causes,
-)
-from multicast_harness._internal.case.forecast import (
-    LONG_S,
-    Forecast,
-    depends_on_snooping,
-    until,
-)
-from multicast_harness._internal.case.presentation.content import CaseFix, FixStep
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY
-from multicast_harness._internal.diagnosis.topics.simulation import QUERIER_CAUSES
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.emit.network import DeviceCommands
-from multicast_harness._internal.emit.site_change import site_change
-from multicast_harness._internal.emit.steps import Step
-from multicast_harness._internal.emit.substitution import fill_placeholders
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.facts.snooping import Snooping
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.search.fix.candidates import CandidateChange, candidate_changes
-from multicast_harness._internal.search.fix.model import Risk
-from multicast_harness._internal.search.fix.search import Fix, apply_changes, find_fixes, is_healthy
-from multicast_harness._internal.search.fix.side_effects import unproven_effects
-from multicast_harness._internal.search.fix.verification import Verification, verify
-from multicast_harness._internal.testing.trial import TimedBatch, TimeLimitError
-from multicast_harness._internal.verdict import decide
+from ..analysis.verdicts.model import Status
+from ..diagnosis.cause_types import FaultSite
+from ..diagnosis.causes import CAUSES_BY_KEY
+from ..diagnosis.topics.simulation import QUERIER_CAUSES
+from ..emit.hosts import commands_between
+from ..emit.network import DeviceCommands
+from ..emit.site_change import site_change
+from ..emit.steps import Step
+from ..emit.substitution import fill_placeholders
+from ..errors import HarnessError
+from ..facts.snooping import Snooping
+from ..plan.build import build
+from ..plan.types.model import Plan
+from ..scenario.loader import LoadedVariant
+from ..search.fix.candidates import CandidateChange, candidate_changes
+from ..search.fix.model import Risk
+from ..search.fix.search import Fix, apply_changes, find_fixes, is_healthy
+from ..search.fix.side_effects import unproven_effects
+from ..search.fix.verification import Verification, verify
+from ..testing.trial import TimedBatch, TimeLimitError
+from ..verdict import decide
+from .attribution import Keys, changed_sites, is_host_bridge, removed_causes
+from .forecast import LONG_S, Forecast, depends_on_snooping, until
+from .presentation.content import CaseFix, FixStep
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -8,8 +8,22 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.case.presentation.content import (
+from ..assumptions import Assumption, AssumptionKind
+from ..diagnosis.cause_types import Cause, Evidence, Level
+from ..diagnosis.incidents.coinciding import find_coinciding_lines
+from ..diagnosis.incidents.tracker import HOST_RESET
+from ..diagnosis.incidents.types import Timeline
+from ..diagnosis.review.health import is_undisturbed
+from ..errors import ExitCode
+from ..facts import ClusterLink, ClusterSeen, Fact, Place
+from ..facts.experiments import ResetSetting
+from ..facts.log_context import Severity
+from ..facts.logs import EventKind, classify_event, describe_event
+from ..health.symptom import Symptom
+from ..ingest.material import LineKey, Material
+from ..reporting.timeline.spans import MembershipSpan
+from ..secrets import HIDDEN, redact_journal
+from .presentation.content import (
     CaseCause,
     CaseEvent,
     CaseEvidence,
@@ -21,26 +35,8 @@ from multicast_harness._internal.case.presentation.content import (
     Quote,
     Reproduction,
 )
-from multicast_harness._internal.case.reading import Reading
-from multicast_harness._internal.case.summary import summarize
-from multicast_harness._internal.diagnosis.cause_types import Cause, Evidence, Level
-from multicast_harness._internal.diagnosis.incidents.coinciding import find_coinciding_lines
-from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.diagnosis.review.health import is_undisturbed
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen, Fact, Place
-from multicast_harness._internal.facts.experiments import ResetSetting
-from multicast_harness._internal.facts.log_context import Severity
-from multicast_harness._internal.facts.logs import (
-    EventKind,
-    classify_event,
-    describe_event,
-)
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.material import LineKey, Material
-from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
-from multicast_harness._internal.secrets import HIDDEN, redact_journal
+from .reading import Reading
+from .summary import summarize
 
 _MAX_EVENTS = 3000
 _SAME_TIME_S = 5.0

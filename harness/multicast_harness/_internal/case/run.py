@@ -7,59 +7,36 @@ from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.forecast import import_site, without_guessed_snooping
-from multicast_harness._internal.case.incident.selection import has_probable_cause, past_incident
-from multicast_harness._internal.case.presentation.content import (
-    CaseFix,
-    CaseReport,
-    FixAction,
-    IncidentReport,
-    ReplicaReport,
-    ReplicaStatus,
-)
-from multicast_harness._internal.case.proposals import ChosenFix, Proposal
-from multicast_harness._internal.case.reading import (
-    Reading,
-    apply_rules,
-    is_only_configuration,
-    require_health,
-)
-from multicast_harness._internal.case.recommendation import causes_to_fix, diagnosed_proposals
-from multicast_harness._internal.case.regression import NoScenarioError, regression_text
-from multicast_harness._internal.case.report import build_report
-from multicast_harness._internal.case.simulation import (
-    MODEL,
-    ONLY_FIREWALLS,
-    Simulation,
-    not_attempted,
-    simulate,
-)
-from multicast_harness._internal.diagnosis.cause_types import Cause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.limits import harmless_rate_limits
-from multicast_harness._internal.diagnosis.topics.firewall.firewall_findings import (
-    firewalls_accept_cluster,
-)
-from multicast_harness._internal.errors import ExitCode, HarnessError, ScenarioError
-from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.valid_draft import (
-    ValidDraft,
-    specified_fencing,
-)
-from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE
-from multicast_harness._internal.scenario.cluster_config.corosync_rejections import RejectedConfigError
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.terminal import replace_unprintable
-from multicast_harness._internal.testing.trial import OnProgress, TimedBatch
+from ..assumptions import AssumptionCode
+from ..diagnosis.cause_types import Cause
+from ..diagnosis.fact_index import FactIndex
+from ..diagnosis.review.limits import harmless_rate_limits
+from ..diagnosis.topics.firewall.firewall_findings import firewalls_accept_cluster
+from ..errors import ExitCode, HarnessError, ScenarioError
+from ..health.observation import observe
+from ..health.symptom import Symptom
+from ..ingest.load import Site
+from ..ingest.valid_draft import ValidDraft, specified_fencing
+from ..reporting.diagram.model import GUESSED_PROFILE
+from ..scenario.cluster_config.corosync_rejections import RejectedConfigError
+from ..secrets import redact
+from ..site.changes import SiteChange
+from ..terminal import replace_unprintable
+from ..testing.trial import OnProgress, TimedBatch
+from .forecast import import_site, without_guessed_snooping
+from .incident.selection import has_probable_cause, past_incident
+from .presentation.content import CaseFix, CaseReport, FixAction, IncidentReport, ReplicaReport, ReplicaStatus
+from .proposals import ChosenFix, Proposal
+from .reading import Reading, apply_rules, is_only_configuration, require_health
+from .recommendation import causes_to_fix, diagnosed_proposals
+from .regression import NoScenarioError, regression_text
+from .report import build_report
+from .simulation import MODEL, ONLY_FIREWALLS, Simulation, not_attempted, simulate
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.case.incident.result import Replay
-    from multicast_harness._internal.case.ranking import Ranking
-    from multicast_harness._internal.case.replica.replication import Replication
+    from .incident.result import Replay
+    from .ranking import Ranking
+    from .replica.replication import Replication
 
 _INTERRUPTED = "The lab was interrupted, so this diagnosis is a prediction of the rules and the model."
 _NO_FLOWS = "the model does not simulate the flows of other applications"
@@ -111,7 +88,7 @@ class Case:
 
     def as_html(self) -> str:
         """Return the case as a self-contained HTML page."""
-        from multicast_harness._internal.case.presentation.page import case_page  # noqa: PLC0415  loads Jinja
+        from .presentation.page import case_page  # noqa: PLC0415  loads Jinja
 
         return case_page(self.report)
 
@@ -124,7 +101,7 @@ class Case:
         """
         replay, fix = self.replay, self.fix
         if replay is not None and replay.fault is not None:
-            from multicast_harness._internal.case.incident.scenario import incident_scenario_text  # noqa: PLC0415  loads the lab code
+            from .incident.scenario import incident_scenario_text  # noqa: PLC0415  loads the lab code
 
             return incident_scenario_text(replay.fault, replay.remedy_of(fix), fix, self.site)
         writers = [self._model_scenario]
@@ -150,7 +127,7 @@ class Case:
         return regression_text(self.simulation, self.report, self.fix, self.site)
 
     def _replica_scenario(self) -> str:
-        from multicast_harness._internal.case.replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
+        from .replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
 
         assert self.fix is not None and self.replication is not None
         if (investigation := self.replication.investigation) is None:
@@ -190,12 +167,12 @@ def diagnose_site(
     site = replace(site, inputs=material.inputs)
     simulation = _simulate(reading, observed, site, within_s, on_progress)
     if within_s and is_only_configuration(material):
-        from multicast_harness._internal.case.configured_faults import with_configured_faults  # noqa: PLC0415  loads the change check
+        from .configured_faults import with_configured_faults  # noqa: PLC0415  loads the change check
 
         on_progress("checking the needs of the cluster")
         simulation = with_configured_faults(simulation, site, reading)
     if site.options.flows:
-        from multicast_harness._internal.case.named_needs import doubt_unmet_flows  # noqa: PLC0415  loads the change check
+        from .named_needs import doubt_unmet_flows  # noqa: PLC0415  loads the change check
 
         simulation = replace(simulation, doubts=(*simulation.doubts, *doubt_unmet_flows(site)))
     if simulation.findings or simulation.doubts:
@@ -253,7 +230,7 @@ class _LabStages:
         replication = replay = None
         incident = past_incident(self.index.timeline, self.observed)
         if incident is not None and is_unverified:
-            from multicast_harness._internal.case.incident.replay import replay_incident  # noqa: PLC0415  loads the lab code
+            from .incident.replay import replay_incident  # noqa: PLC0415  loads the lab code
 
             replay = replay_incident(
                 site,
@@ -273,7 +250,7 @@ class _LabStages:
             and all(cause in verified.causes for cause in causes_to_fix(reading))
         )
         if needs_replica and not is_complete and not self.simulation.explains(reading):
-            from multicast_harness._internal.case.replica.replication import replicate  # noqa: PLC0415  loads the lab code
+            from .replica.replication import replicate  # noqa: PLC0415  loads the lab code
 
             replication = replicate(
                 site, reading, self.observed, self.on_progress, within_s=lab_within_s, before_lab=before_lab
@@ -281,7 +258,7 @@ class _LabStages:
         if replication is not None:
             reading = replication.with_causes(reading)
         elif lab_within_s != 0 and has_snapshots and reading.exit_code is ExitCode.UNVERIFIED:
-            from multicast_harness._internal.case.replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
+            from .replica.clearance import evaluate_rules  # noqa: PLC0415  loads the lab code
 
             reading, replication = evaluate_rules(site, reading, self.on_progress, lab_within_s, before_lab)
         return self._conclude(reading, replay, replication)
@@ -299,7 +276,7 @@ class _LabStages:
         may_search = bool(self.within_s)
         if not reading.faults and not (may_search and is_only_configuration(reading.material)):
             return None, reading
-        from multicast_harness._internal.case import choice  # noqa: PLC0415  loads the change check
+        from . import choice  # noqa: PLC0415  loads the change check
 
         proposals = diagnosed_proposals(reading, self.simulation)
         if replication is not None and (tested := replication.fix(reading)):
@@ -319,7 +296,7 @@ class _LabStages:
         if replay is not None:
             fix = replay.choose_fix(fix, is_open=not has_cause and reading.assessment.next_step is None)
         if fix is not None and not fix.change.obstacles and self.within_s:
-            from multicast_harness._internal.case.fix_procedure import with_procedure  # noqa: PLC0415  loads the change check
+            from .fix_procedure import with_procedure  # noqa: PLC0415  loads the change check
 
             fix = replace(fix, report=with_procedure(fix.report, self.site, self.on_progress))
         described = None if fix is None else fix.report

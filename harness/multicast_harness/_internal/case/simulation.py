@@ -8,9 +8,25 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.case.attribution import (
+from ..analysis.verdicts.phrases import listed
+from ..assumptions import Assumption, AssumptionCode, AssumptionKind
+from ..diagnosis.cause_types import Cause, FaultSite, Level
+from ..diagnosis.causes import MODELLED_CAUSES
+from ..diagnosis.ranking import DAEMON_EXITS
+from ..diagnosis.risks import EXPIRY_CAUSES
+from ..diagnosis.topics.multicast.delivery_findings import find_cluster_loss_at_expiry
+from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
+from ..errors import HarnessError
+from ..facts.snooping import Snooping
+from ..health.comparison import ONSET, Aspect, describe_differences
+from ..health.symptom import Symptom
+from ..ingest.draft.measured_profiles import SelectedDefault
+from ..ingest.valid_draft import ValidDraft
+from ..plan.build import build
+from ..plan.types.model import Plan
+from ..scenario.loader import LoadedVariant
+from ..testing.trial import TimedBatch, TimeLimitError
+from .attribution import (
     attributed_cause,
     blocked_node,
     explained_causes,
@@ -18,13 +34,8 @@ from multicast_harness._internal.case.attribution import (
     is_on_other_switch,
     node_port_title,
 )
-from multicast_harness._internal.case.filtered_network import (
-    FILTERED_KEY,
-    FILTERED_TEXT,
-    FilteredNetwork,
-    try_filtered_network,
-)
-from multicast_harness._internal.case.forecast import (
+from .filtered_network import FILTERED_KEY, FILTERED_TEXT, FilteredNetwork, try_filtered_network
+from .forecast import (
     EXPIRED_S,
     LONG_S,
     SETTLED_S,
@@ -36,36 +47,10 @@ from multicast_harness._internal.case.forecast import (
     until,
     with_probe,
 )
-from multicast_harness._internal.case.loss_trace import (
-    LossTrace,
-    select_default,
-    trace_losses,
-    with_directions,
-)
-from multicast_harness._internal.case.presentation.content import Reproduction, ReproductionStatus
-from multicast_harness._internal.case.reading import Reading
-from multicast_harness._internal.case.repair import Repair, find_repair
-from multicast_harness._internal.diagnosis.cause_types import Cause, FaultSite, Level
-from multicast_harness._internal.diagnosis.causes import MODELLED_CAUSES
-from multicast_harness._internal.diagnosis.ranking import DAEMON_EXITS
-from multicast_harness._internal.diagnosis.risks import EXPIRY_CAUSES
-from multicast_harness._internal.diagnosis.topics.multicast.delivery_findings import (
-    find_cluster_loss_at_expiry,
-)
-from multicast_harness._internal.diagnosis.topics.simulation import (
-    UNCLASSIFIED,
-    ModelFinding,
-)
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.facts.snooping import Snooping
-from multicast_harness._internal.health.comparison import ONSET, Aspect, describe_differences
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault
-from multicast_harness._internal.ingest.valid_draft import ValidDraft
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.testing.trial import TimedBatch, TimeLimitError
+from .loss_trace import LossTrace, select_default, trace_losses, with_directions
+from .presentation.content import Reproduction, ReproductionStatus
+from .reading import Reading
+from .repair import Repair, find_repair
 
 MODEL = "model"
 """The location label for assumptions about the simulation itself."""

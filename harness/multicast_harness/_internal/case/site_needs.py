@@ -6,23 +6,23 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult, Pair
-from multicast_harness._internal.changes.needs.catalogue import QUORUM, SSH
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
-from multicast_harness._internal.changes.needs.evidence import drifted_hosts, listing_of
-from multicast_harness._internal.changes.needs.running_state import unusable_interfaces
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.versions import resolve_versions
-from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.ingest.edited_archives import apply_edits
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.site.names import match_device_name
+from ..changes.needs.assessment import Assessment, NeedResult, Pair
+from ..changes.needs.catalogue import QUORUM, SSH
+from ..changes.needs.delivery import Health
+from ..changes.needs.end_state.results import end_state_needs
+from ..changes.needs.evidence import drifted_hosts, listing_of
+from ..changes.needs.running_state import unusable_interfaces
+from ..changes.needs.state import SiteState
+from ..changes.needs.versions import resolve_versions
+from ..changes.planned.folder import planned_site
+from ..errors import HarnessError
+from ..facts.hosts import Interface
+from ..ingest.edited_archives import apply_edits
+from ..ingest.load import Site
+from ..ingest.site_network.hosts import Host
+from ..ingest.site_network.wiring import Card
+from ..site.changes import SiteChange
+from ..site.names import match_device_name
 
 _NOT_DIAGNOSED = frozenset({QUORUM, SSH, "api"})
 """Quorum follows from the links, and a healthy cluster may block the management ports on purpose."""

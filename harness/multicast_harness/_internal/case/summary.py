@@ -6,21 +6,21 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.case.presentation.content import CaseFix, CoincidingEvent
-from multicast_harness._internal.case.reading import Reading
-from multicast_harness._internal.diagnosis.cause_types import Cause, Level
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.diagnosis.ranking import cited_facts, is_strong
-from multicast_harness._internal.diagnosis.topics.pacemaker.resource_findings import states_reason
-from multicast_harness._internal.diagnosis.topics.simulation import ModelFinding
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen, TotemLogged
-from multicast_harness._internal.facts.hosts import KnetLink
-from multicast_harness._internal.facts.log_context import Severity
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.reporting.summary import Summary
+from ..diagnosis.cause_types import Cause, Level
+from ..diagnosis.incidents.types import Timeline
+from ..diagnosis.ranking import cited_facts, is_strong
+from ..diagnosis.topics.pacemaker.resource_findings import states_reason
+from ..diagnosis.topics.simulation import ModelFinding
+from ..errors import ExitCode
+from ..facts import ClusterLink, ClusterSeen, TotemLogged
+from ..facts.hosts import KnetLink
+from ..facts.log_context import Severity
+from ..facts.logs import EventKind, LogEvent
+from ..facts.names import join_names
+from ..health.symptom import Symptom
+from ..reporting.summary import Summary
+from .presentation.content import CaseFix, CoincidingEvent
+from .reading import Reading
 
 _FENCING = frozenset({EventKind.WATCHDOG_EXPIRED, EventKind.FENCING})
 _LOGGED = (LogEvent, TotemLogged)

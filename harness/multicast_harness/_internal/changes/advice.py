@@ -9,25 +9,25 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.changes.change_check.formatting import format_forecast, format_transition
-from multicast_harness._internal.changes.change_check.transition import forecast, predict_transitions
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.emit.network import DeviceCommands
-from multicast_harness._internal.emit.steps import Step
-from multicast_harness._internal.emit.substitution import fill_placeholders
-from multicast_harness._internal.engine.runner.folder import SOURCE
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.reporting.html.customer import Advice, Change, Device
-from multicast_harness._internal.scenario.loader import LoadedFile, LoadedVariant, load
-from multicast_harness._internal.scenario.model import VariantRole
-from multicast_harness._internal.search.fix.search import apply_changes, find_fixes
-from multicast_harness._internal.search.fix.verification import verify
+from ..analysis.verdicts.model import Status
+from ..emit.hosts import commands_between
+from ..emit.network import DeviceCommands
+from ..emit.steps import Step
+from ..emit.substitution import fill_placeholders
+from ..engine.runner.folder import SOURCE
+from ..engine.runner.outcome import Outcome
+from ..engine.runner.predict import predict
+from ..errors import ScenarioError
+from ..plan.build import build
+from ..plan.types.model import Plan
+from ..plan.workloads.corosync import PlanCorosync
+from ..reporting.html.customer import Advice, Change, Device
+from ..scenario.loader import LoadedFile, LoadedVariant, load
+from ..scenario.model import VariantRole
+from ..search.fix.search import apply_changes, find_fixes
+from ..search.fix.verification import verify
+from .change_check.formatting import format_forecast, format_transition
+from .change_check.transition import forecast, predict_transitions
 
 _SEARCH_TIMEOUT_S = 20.0
 _MAX_VARIANTS = 4

@@ -5,24 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.changes.change_check.formatting import (
-    describe_loss,
-    format_forecast,
-    format_transition,
-)
-from multicast_harness._internal.changes.change_check.transition import (
-    Precaution,
-    TransitionResult,
-    forecast,
-    least_disruptive,
-    predict_transitions,
-)
-from multicast_harness._internal.changes.planned.origin import apply_to_origin
-from multicast_harness._internal.emit.hosts import commands_between
-from multicast_harness._internal.emit.model import Kind
-from multicast_harness._internal.emit.network import DeviceCommands
-from multicast_harness._internal.emit.real_names import bridge_name
-from multicast_harness._internal.emit.rollout import (
+from ..emit.hosts import commands_between
+from ..emit.model import Kind
+from ..emit.network import DeviceCommands
+from ..emit.real_names import bridge_name
+from ..emit.rollout import (
     IGMP_V3,
     PrecautionCommands,
     disable_bridge_snooping,
@@ -30,18 +17,27 @@ from multicast_harness._internal.emit.rollout import (
     igmpv3_commands,
     short_response_commands,
 )
-from multicast_harness._internal.emit.site_change import site_change, with_tested_commands
-from multicast_harness._internal.emit.text import format_commands
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.search.fix.candidates import CandidateChange, Change
-from multicast_harness._internal.search.fix.search import Fix, SearchResult, apply_changes, is_healthy
-from multicast_harness._internal.site.changes import ManualEdit, SiteChange
+from ..emit.site_change import site_change, with_tested_commands
+from ..emit.text import format_commands
+from ..engine.batch.coordinator import Batch
+from ..errors import HarnessError
+from ..plan.build import build
+from ..plan.types.model import Plan, PlanSwitch
+from ..plan.workloads.corosync import PlanCorosync
+from ..scenario.loader import LoadedVariant
+from ..scenario.profiles import DataPlane
+from ..search.fix.candidates import CandidateChange, Change
+from ..search.fix.search import Fix, SearchResult, apply_changes, is_healthy
+from ..site.changes import ManualEdit, SiteChange
+from .change_check.formatting import describe_loss, format_forecast, format_transition
+from .change_check.transition import (
+    Precaution,
+    TransitionResult,
+    forecast,
+    least_disruptive,
+    predict_transitions,
+)
+from .planned.origin import apply_to_origin
 
 _STATIC_KEYS = frozenset({"ports", "acls", "state", "svi", "forward_firewall"})
 """The switch settings that a timeline step cannot change.

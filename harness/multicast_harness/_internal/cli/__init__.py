@@ -17,12 +17,12 @@ from types import TracebackType
 import click
 
 import multicast_harness
-from multicast_harness._internal import streams
-from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
-from multicast_harness._internal.cli.shared.common import QUIET, is_quiet
-from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
-from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
-from multicast_harness._internal.terminal import fit_terminal
+from .. import streams
+from ..errors import ExitCode, HarnessError, HostError
+from ..terminal import fit_terminal
+from .shared.command_group import SuggestingGroup
+from .shared.common import QUIET, is_quiet
+from .shared.heartbeat import HEARTBEAT
 
 _COMMANDS = {
     "examples": "List the bundled scenarios by symptom, or copy one.",
@@ -164,7 +164,7 @@ class _LazyGroup(SuggestingGroup):
             return None
         package = next((package for package, commands in _SUBPACKAGES.items() if name in commands), None)
         if package is None:
-            from multicast_harness._internal.cli.live.probe_tool import probe_tool  # noqa: PLC0415
+            from .live.probe_tool import probe_tool  # noqa: PLC0415
 
             return probe_tool(name)
         module = "importing" if name == "import" else name.replace("-", "_")  # import is a keyword

@@ -14,9 +14,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import multicast_harness
-from multicast_harness._internal.collect.items import Item
-from multicast_harness._internal.errors import write_error
-from multicast_harness._internal.files import replacing
+from ..errors import write_error
+from ..files import replacing
+from .items import Item
 
 WRITING = threading.Lock()
 """Held while an archive is written, so that nodes with the same name get different files."""

@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NoReturn
 
-from multicast_harness._internal.collect.switches import SWITCHES
-from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.site_options import resolve_platform
+from ..errors import ArgumentError
+from ..site_options import resolve_platform
+from .switches import SWITCHES
 
 DEFAULT_TIMEOUT_S = 300.0
 _MAX_NODES = 128

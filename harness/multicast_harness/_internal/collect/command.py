@@ -13,20 +13,20 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.collect import agent, state
-from multicast_harness._internal.collect.archive import WRITING, Collection, write_archive
-from multicast_harness._internal.collect.arguments import DEFAULT_TIMEOUT_S, parse_arguments
-from multicast_harness._internal.collect.firewall import collect_firewall
-from multicast_harness._internal.collect.items import Ask, request
-from multicast_harness._internal.collect.kernel_state import collect_kernel_state
-from multicast_harness._internal.collect.logs import LogLimits, collect_logs
-from multicast_harness._internal.collect.node import inspect_node
-from multicast_harness._internal.collect.probes import Meet, ProbeOptions, collect_probes
-from multicast_harness._internal.collect.rendezvous import Rendezvous
-from multicast_harness._internal.collect.ssh import Connection, SshOptions
-from multicast_harness._internal.collect.switches import format_instructions
-from multicast_harness._internal.errors import ExitCode, HarnessError, HostError, write_error
-from multicast_harness._internal.net.sockets.platform import require_linux
+from ..errors import ExitCode, HarnessError, HostError, write_error
+from ..net.sockets.platform import require_linux
+from . import agent, state
+from .archive import WRITING, Collection, write_archive
+from .arguments import DEFAULT_TIMEOUT_S, parse_arguments
+from .firewall import collect_firewall
+from .items import Ask, request
+from .kernel_state import collect_kernel_state
+from .logs import LogLimits, collect_logs
+from .node import inspect_node
+from .probes import Meet, ProbeOptions, collect_probes
+from .rendezvous import Rendezvous
+from .ssh import Connection, SshOptions
+from .switches import format_instructions
 
 _NEEDS_PROMPT = re.compile(r"Permission denied \(|Host key verification failed")
 _MAX_LISTED_PATHS = 8

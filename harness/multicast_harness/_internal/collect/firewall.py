@@ -10,9 +10,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.collect.items import Ask, Command, Item, run_commands
-from multicast_harness._internal.collect.node import Node
-from multicast_harness._internal.secrets import redact_rules
+from ..secrets import redact_rules
+from .items import Ask, Command, Item, run_commands
+from .node import Node
 
 _Skipped = tuple[str, str] | None
 _TOOLS = ("iptables", "ip6tables", "ebtables")

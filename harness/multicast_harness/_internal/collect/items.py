@@ -8,8 +8,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from multicast_harness._internal.collect.commands import LISTINGS
-from multicast_harness._internal.secrets import redact_output
+from ..secrets import redact_output
+from .commands import LISTINGS
 
 Message = dict[str, Any]
 Ask = Callable[[list[Message]], list[Message]]

@@ -7,16 +7,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.collect.items import (
-    Ask,
-    Command,
-    Item,
-    file_items,
-    read_request,
-    run_commands,
-)
-from multicast_harness._internal.collect.node import Node
-from multicast_harness._internal.collect.state import collect_sysctls
+from .items import Ask, Command, Item, file_items, read_request, run_commands
+from .node import Node
+from .state import collect_sysctls
 
 GUEST_INTERFACE = re.compile(r"(?:tap|macvtap|veth|vnet|vif|fw(?:br|ln|pr)|cali|lxc|q(?:br|vb|vo)).*")
 """Matches the names that hypervisors and container runtimes give to the interfaces of their guests."""

@@ -13,24 +13,10 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
-from multicast_harness._internal.collect.items import (
-    Ask,
-    Command,
-    Item,
-    Message,
-    Scrubber,
-    request,
-    run_commands,
-    summarise,
-)
-from multicast_harness._internal.collect.node import Node
-from multicast_harness._internal.collect.windows import (
-    FAILURE,
-    Window,
-    choose_windows,
-    timestamp_pattern,
-)
-from multicast_harness._internal.secrets import redact_journal, redact_log
+from ..secrets import redact_journal, redact_log
+from .items import Ask, Command, Item, Message, Scrubber, request, run_commands, summarise
+from .node import Node
+from .windows import FAILURE, Window, choose_windows, timestamp_pattern
 
 _TIMEOUT_S = 60.0
 _JOURNALCTL = ("journalctl", "--no-pager", "--reverse", "--output=short-iso-precise")

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.collect.agent import answer_all
-from multicast_harness._internal.collect.firewall import collect_firewall
-from multicast_harness._internal.collect.node import inspect_node
-from multicast_harness._internal.collect.state import collect_routing, collect_sysctls
+from .agent import answer_all
+from .firewall import collect_firewall
+from .node import inspect_node
+from .state import collect_routing, collect_sysctls
 
 _LISTINGS = ("ip-address.json", "ip-route.json", "ip6-route.json", "ip-rule.json", "ip-maddress.txt")
 _SYSCTLS = ("net/ipv4/conf/*/rp_filter", "net/ipv4/conf/*/mc_forwarding", "net/ipv4/igmp_*")

@@ -8,13 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
-from multicast_harness._internal.collect.items import (
-    Ask,
-    Message,
-    file_texts,
-    read_request,
-    request,
-)
+from .items import Ask, Message, file_texts, read_request, request
 
 _MAX_PROCESSES = 20_000
 _PROGRAMS = [

@@ -10,17 +10,9 @@ from dataclasses import dataclass
 from functools import cache
 from ipaddress import IPv4Address, IPv6Address, ip_address, ip_interface
 
-from multicast_harness._internal.collect.items import (
-    MAX_OUTPUT_BYTES,
-    TIMEOUT_S,
-    Ask,
-    Item,
-    Message,
-    request,
-    summarise,
-)
-from multicast_harness._internal.collect.node import Node
-from multicast_harness._internal.site.cluster import MAX_LINKS
+from ..site.cluster import MAX_LINKS
+from .items import MAX_OUTPUT_BYTES, TIMEOUT_S, Ask, Item, Message, request, summarise
+from .node import Node
 
 Meet = Callable[[str | None], list[str]]
 """Announces a node's cluster address, waits for the other nodes and returns every node's address."""
@@ -31,7 +23,7 @@ import base64, os, sys
 with open(os.memfd_create("mcast-tools"), "wb", closefd=False) as file:
     file.write(base64.b64decode(sys.stdin.read()))
     sys.path.insert(0, "/proc/self/fd/%d" % file.fileno())
-from multicast_harness._internal.probes.__main__ import main
+from ..probes.__main__ import main
 sys.exit(main())
 """
 """Runs the tools file from memory, so that nothing is written to the node's disk."""
@@ -90,7 +82,7 @@ def _failed(name: str, detail: str) -> Item:
 
 @cache
 def _encoded_tools() -> str:
-    from multicast_harness._internal.collect.tools_file import build_tools_file  # noqa: PLC0415  rarely needed
+    from .tools_file import build_tools_file  # noqa: PLC0415  rarely needed
 
     return base64.b64encode(build_tools_file()).decode()
 

@@ -14,8 +14,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
 
-from multicast_harness._internal.collect.agent import MARKER
-from multicast_harness._internal.collect.items import Message, summarise
+from .agent import MARKER
+from .items import Message, summarise
 
 _MAX_REPLY_BYTES = 256 * 2**20
 _CONNECT_TIMEOUT_S = 15

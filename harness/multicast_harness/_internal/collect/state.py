@@ -7,24 +7,10 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.collect.commands import (
-    CLUSTER_LISTINGS,
-    LISTINGS,
-    NETWORK_LISTINGS,
-)
-from multicast_harness._internal.collect.items import (
-    Ask,
-    Command,
-    Item,
-    Scrubber,
-    file_items,
-    file_texts,
-    read_request,
-    request,
-    run_commands,
-)
-from multicast_harness._internal.collect.node import Node
-from multicast_harness._internal.secrets import FILE_FORMATS, redact_links, redact_settings
+from ..secrets import FILE_FORMATS, redact_links, redact_settings
+from .commands import CLUSTER_LISTINGS, LISTINGS, NETWORK_LISTINGS
+from .items import Ask, Command, Item, Scrubber, file_items, file_texts, read_request, request, run_commands
+from .node import Node
 
 _KERNEL_FILES = (
     *(f"/proc/net/{name}" for name in ("igmp", "igmp6", "mcfilter", "mcfilter6", "snmp", "snmp6")),

@@ -5,8 +5,8 @@ using ``RULES``, and ``conclusion`` formats the closing lines of a probe tool's 
 side effects and uses only the standard library.
 """
 
-from multicast_harness._internal.diagnosis.causes import Cause, Evidence
-from multicast_harness._internal.diagnosis.conclusion import conclusion
-from multicast_harness._internal.diagnosis.diagnose import diagnose, verdict
+from .causes import Cause, Evidence
+from .conclusion import conclusion
+from .diagnose import diagnose, verdict
 
 __all__ = ["Cause", "Evidence", "conclusion", "diagnose", "verdict"]

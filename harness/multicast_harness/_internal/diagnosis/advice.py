@@ -6,29 +6,16 @@ import re
 from collections.abc import Callable, Collection
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cause_types import Cause, Level, Provided
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import (
-    clock_shift,
-    device_of,
-    onset_time,
-)
-from multicast_harness._internal.diagnosis.incidents.current_state import is_whole_now
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
-    SwitchEvidence,
-    is_same_port,
-    switch_evidence,
-)
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen, Fact
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.hosts import (
-    Interface,
-    KnetLink,
-    Neighbour,
-    QuorumDevice,
-)
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.traffic import RunningDaemons
+from ..facts import ClusterLink, ClusterSeen, Fact
+from ..facts.firewall import FirewallRules
+from ..facts.hosts import Interface, KnetLink, Neighbour, QuorumDevice
+from ..facts.logs import NodeLog
+from ..facts.traffic import RunningDaemons
+from .cause_types import Cause, Level, Provided
+from .fact_index import FactIndex
+from .incidents.context import clock_shift, device_of, onset_time
+from .incidents.current_state import is_whole_now
+from .incidents.switch_evidence import SwitchEvidence, is_same_port, switch_evidence
 
 _OUTPUTS: dict[str, Callable[[Fact], bool]] = {
     "corosync-cfgtool -n": lambda fact: isinstance(fact, ClusterLink | KnetLink),

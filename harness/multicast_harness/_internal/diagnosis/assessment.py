@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict, dataclass
 
-from multicast_harness._internal.diagnosis.cause_types import Cause, Level
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.traffic import Basis, Traffic
-from multicast_harness._internal.facts import Fact
+from ..facts import Fact
+from .cause_types import Cause, Level
+from .fact_index import FactIndex
+from .rule_types import Weight
+from .traffic import Basis, Traffic
 
 _MAX_ALTERNATIVES = 3
 _LOSSES = frozenset({"path-loses", "size-limit"})

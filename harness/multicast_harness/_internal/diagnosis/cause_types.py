@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import astuple, dataclass
 from enum import Enum, IntEnum, auto
 
-from multicast_harness._internal.facts import Fact
+from ..facts import Fact
 
 
 class Level(IntEnum):

@@ -6,21 +6,19 @@ cause, define it in the module for its topic and list it here.
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.cause_types import Cause, Evidence, KnownCause
-from multicast_harness._internal.diagnosis.topics import simulation
-from multicast_harness._internal.diagnosis.topics.corosync import (
-    configuration_causes as configuration,
-)
-from multicast_harness._internal.diagnosis.topics.corosync import membership_causes as membership
-from multicast_harness._internal.diagnosis.topics.firewall import causes as firewall
-from multicast_harness._internal.diagnosis.topics.hosts import causes as hosts
-from multicast_harness._internal.diagnosis.topics.hosts import quality_causes as quality
-from multicast_harness._internal.diagnosis.topics.hosts import trigger_causes as triggers
-from multicast_harness._internal.diagnosis.topics.multicast import delivery_causes as delivery
-from multicast_harness._internal.diagnosis.topics.multicast import querier_causes as queriers
-from multicast_harness._internal.diagnosis.topics.pacemaker import causes as pacemaker
-from multicast_harness._internal.diagnosis.topics.ports import causes as ports
-from multicast_harness._internal.diagnosis.topics.vrrp import causes as vrrp
+from .cause_types import Cause, Evidence, KnownCause
+from .topics import simulation
+from .topics.corosync import configuration_causes as configuration
+from .topics.corosync import membership_causes as membership
+from .topics.firewall import causes as firewall
+from .topics.hosts import causes as hosts
+from .topics.hosts import quality_causes as quality
+from .topics.hosts import trigger_causes as triggers
+from .topics.multicast import delivery_causes as delivery
+from .topics.multicast import querier_causes as queriers
+from .topics.pacemaker import causes as pacemaker
+from .topics.ports import causes as ports
+from .topics.vrrp import causes as vrrp
 
 __all__ = [
     "CAUSES_BY_KEY",

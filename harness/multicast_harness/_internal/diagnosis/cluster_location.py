@@ -11,17 +11,9 @@ import re
 from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface
 
-from multicast_harness._internal.facts import (
-    ClusterSeen,
-    Fact,
-    HostAddress,
-    InterfaceMtu,
-    ProbeFigures,
-    Snooping,
-    TotemSettings,
-)
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.hosts import Interface
+from ..facts import ClusterSeen, Fact, HostAddress, InterfaceMtu, ProbeFigures, Snooping, TotemSettings
+from ..facts.canonical import parse_ip_address
+from ..facts.hosts import Interface
 
 Address = IPv4Address | IPv6Address
 Network = IPv4Network | IPv6Network

@@ -10,26 +10,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import combinations
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import latest_status
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    ClusterPath,
-    Health,
-    cluster_paths,
-)
-from multicast_harness._internal.facts import (
-    ClusterSeen,
-    TotemSettings,
-)
-from multicast_harness._internal.facts.ports import switch_tables
-from multicast_harness._internal.facts.traffic import LldpNeighbour
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.cabling import Cabling, Candidate, for_interface, most_certain
-from multicast_harness._internal.site.descriptions import SPARE, Certainty
-from multicast_harness._internal.site.devices import Port
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.neighbours import Neighbour, discover_links
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from ..facts import ClusterSeen, TotemSettings
+from ..facts.ports import switch_tables
+from ..facts.traffic import LldpNeighbour
+from ..secrets import redact
+from ..site.cabling import Cabling, Candidate, for_interface, most_certain
+from ..site.descriptions import SPARE, Certainty
+from ..site.devices import Port
+from ..site.names import match_device_name
+from ..site.neighbours import Neighbour, discover_links
+from ..site.port_index import member_vlans, untagged_vlan
+from .fact_index import FactIndex
+from .incidents.current_state import latest_status
+from .topics.hosts.host_paths import ClusterPath, Health, cluster_paths
 
 End = tuple[str, Port]
 """A switch name and one of its ports or LAGs, with the platform's defaults applied."""

@@ -8,21 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.diagnosis.causes import Cause
-from multicast_harness._internal.diagnosis.diagnose import certainty, diagnose, first_finding
-from multicast_harness._internal.diagnosis.fact_index import FactIndex, ProbePair
-from multicast_harness._internal.diagnosis.topics.multicast.delivery_findings import (
-    describe_slow_multicast,
-)
-from multicast_harness._internal.facts import (
-    Fact,
-    NothingHeard,
-    PeerSilent,
-    ProbeFigures,
-)
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.facts.patterns import LossShape
-from multicast_harness._internal.net.protocols.probes.program import Cast
+from ..facts import Fact, NothingHeard, PeerSilent, ProbeFigures
+from ..facts.names import join_names
+from ..facts.patterns import LossShape
+from ..net.protocols.probes.program import Cast
+from .causes import Cause
+from .diagnose import certainty, diagnose, first_finding
+from .fact_index import FactIndex, ProbePair
+from .topics.multicast.delivery_findings import describe_slow_multicast
 
 
 def conclusion(

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.canonical import canonical_address
-from multicast_harness._internal.facts.hosts import CorosyncSettings
-from multicast_harness._internal.facts.traffic import COROSYNC_PORT
-from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.site.cluster import MAX_LINKS
-from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, Key, Trait, find_key, split_key
+from ..facts import Place
+from ..facts.canonical import canonical_address
+from ..facts.hosts import CorosyncSettings
+from ..facts.traffic import COROSYNC_PORT
+from ..net.protocols.totem.group import group_of
+from ..site.cluster import MAX_LINKS
+from ..site.corosync_keys import NETWORK_SECTIONS, Key, Trait, find_key, split_key
 
 NOT_SET = "not set"
 _FIRST_KNET_VERSION = 3

@@ -5,41 +5,25 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.advice import (
-    with_fitting_remedy,
-    with_missing_commands,
-)
-from multicast_harness._internal.diagnosis.assessment import Assessment, assess
-from multicast_harness._internal.diagnosis.causes import DEFINITIONS, Cause, Evidence
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.persistence import find_outlasting_failure
-from multicast_harness._internal.diagnosis.placeholders import with_real_names
-from multicast_harness._internal.diagnosis.ranking import cited_facts, rank
-from multicast_harness._internal.diagnosis.refutations import Objection, find_objection
-from multicast_harness._internal.diagnosis.review.leads import describe_leads, find_leads
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.diagnosis.risks import as_risk
-from multicast_harness._internal.diagnosis.rule_types import (
-    CauseDefinition,
-    DiagnosisRule,
-    Weight,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.firewalls import (
-    drops_cluster_traffic,
-    is_superseded,
-)
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import (
-    find_snooping_disabled,
-)
-from multicast_harness._internal.diagnosis.topics.simulation import ModelFinding
-from multicast_harness._internal.facts import (
-    Fact,
-    HostFilter,
-    ProbeFigures,
-)
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.names import MAX_NAMES, join_names
+from ..facts import Fact, HostFilter, ProbeFigures
+from ..facts.gaps import Gap, GapKind
+from ..facts.names import MAX_NAMES, join_names
+from .advice import with_fitting_remedy, with_missing_commands
+from .assessment import Assessment, assess
+from .causes import DEFINITIONS, Cause, Evidence
+from .fact_index import FactIndex
+from .findings import RuleFinding
+from .persistence import find_outlasting_failure
+from .placeholders import with_real_names
+from .ranking import cited_facts, rank
+from .refutations import Objection, find_objection
+from .review.leads import describe_leads, find_leads
+from .review.summary import review
+from .risks import as_risk
+from .rule_types import CauseDefinition, DiagnosisRule, Weight
+from .topics.firewall.firewalls import drops_cluster_traffic, is_superseded
+from .topics.multicast.switch_findings import find_snooping_disabled
+from .topics.simulation import ModelFinding
 
 _NO_FAULT = "no fault found"
 _NO_PROBE_OUTPUT = f"{_NO_FAULT}; add the output of omping to check for multicast loss"

@@ -11,22 +11,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TypeVar, cast
 
-from multicast_harness._internal.diagnosis.cluster_location import (
-    cluster_host_addresses,
-    cluster_vlans,
-    network_of,
-)
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    lacks_nodes,
-    latest_status,
-)
-from multicast_harness._internal.diagnosis.incidents.inputs import find_timeline
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.diagnosis.internal_bridges import without_internal_queriers
-from multicast_harness._internal.diagnosis.removals import without_removed
-from multicast_harness._internal.diagnosis.topics.corosync.link_peers import with_link_peers
-from multicast_harness._internal.diagnosis.traffic import Traffic, find_traffic
-from multicast_harness._internal.facts import (
+from ..facts import (
     ClusterLink,
     ClusterSeen,
     Fact,
@@ -44,17 +29,10 @@ from multicast_harness._internal.facts import (
     TotemLogged,
     TotemSettings,
 )
-from multicast_harness._internal.facts.canonical import (
-    parse_ip_address,
-    with_canonical_addresses,
-)
-from multicast_harness._internal.facts.log_context import LogContext
-from multicast_harness._internal.facts.logs import (
-    EventKind,
-    NodeLog,
-    summarise_totem,
-)
-from multicast_harness._internal.facts.patterns import (
+from ..facts.canonical import parse_ip_address, with_canonical_addresses
+from ..facts.log_context import LogContext
+from ..facts.logs import EventKind, NodeLog, summarise_totem
+from ..facts.patterns import (
     DOMINANT_LOSS_RATIO,
     EXPIRY_RANGE_S,
     HIGH_RATE_INTERVAL_S,
@@ -64,7 +42,15 @@ from multicast_harness._internal.facts.patterns import (
     LossShape,
     classify_loss,
 )
-from multicast_harness._internal.net.protocols.probes.program import Cast
+from ..net.protocols.probes.program import Cast
+from .cluster_location import cluster_host_addresses, cluster_vlans, network_of
+from .incidents.current_state import lacks_nodes, latest_status
+from .incidents.inputs import find_timeline
+from .incidents.types import Timeline
+from .internal_bridges import without_internal_queriers
+from .removals import without_removed
+from .topics.corosync.link_peers import with_link_peers
+from .traffic import Traffic, find_traffic
 
 _F = TypeVar("_F")
 

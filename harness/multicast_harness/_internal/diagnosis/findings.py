@@ -6,11 +6,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import TypedDict, Unpack
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import ProbePair
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.text import describe_paths
+from ..facts import Fact
+from ..facts.names import join_names
+from ..text import describe_paths
+from .cause_types import FaultSite
+from .fact_index import ProbePair
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,18 +7,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.facts import Fact, HostAddress, TunnelGroup
-from multicast_harness._internal.facts.canonical import canonical_address, parse_ip_address
-from multicast_harness._internal.facts.firewall import DropLogged
-from multicast_harness._internal.facts.flows import (
-    FlowSpecified,
-    MembershipList,
-    MulticastRoute,
-)
-from multicast_harness._internal.facts.host_multicast import GroupCaptured
-from multicast_harness._internal.facts.hosts import UdpSocket
-from multicast_harness._internal.facts.traffic import VrrpInUse
-from multicast_harness._internal.site.flows import Flow, FlowOrigin
+from ..facts import Fact, HostAddress, TunnelGroup
+from ..facts.canonical import canonical_address, parse_ip_address
+from ..facts.firewall import DropLogged
+from ..facts.flows import FlowSpecified, MembershipList, MulticastRoute
+from ..facts.host_multicast import GroupCaptured
+from ..facts.hosts import UdpSocket
+from ..facts.traffic import VrrpInUse
+from ..site.flows import Flow, FlowOrigin
 
 WILDCARDS = frozenset({"*", "0.0.0.0", "::"})  # noqa: S104  not a bind address
 LINK_LOCAL = re.compile(r"224\.0\.0\.|ff.[12]:")

@@ -7,11 +7,8 @@ from dataclasses import asdict, fields, is_dataclass
 from datetime import datetime
 from enum import Enum
 
-from multicast_harness._internal.diagnosis.causes import Cause, Evidence
-from multicast_harness._internal.facts import (
-    Fact,
-    Place,
-)
+from ..facts import Fact, Place
+from .causes import Cause, Evidence
 
 
 def describe_fact(fact: Fact) -> str:

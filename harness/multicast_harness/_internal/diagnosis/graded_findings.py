@@ -6,10 +6,10 @@ import shlex
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.rule_types import DiagnosisRule, Weight, rule
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import Health
+from .fact_index import FactIndex
+from .findings import RuleFinding
+from .rule_types import DiagnosisRule, Weight, rule
+from .topics.hosts.host_paths import Health
 
 Graded = tuple[Weight | None, RuleFinding]
 """A finding and its weight. The weight is None if the state of the cluster refutes the finding."""

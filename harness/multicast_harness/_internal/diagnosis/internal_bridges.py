@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.diagnosis.cluster_location import cluster_host_addresses
-from multicast_harness._internal.facts import Fact, Snooping
-from multicast_harness._internal.facts.hosts import Interface
+from ..facts import Fact, Snooping
+from ..facts.hosts import Interface
+from .cluster_location import cluster_host_addresses
 
 
 def without_internal_queriers(facts: Sequence[Fact]) -> tuple[Fact, ...]:

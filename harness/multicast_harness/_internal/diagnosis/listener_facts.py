@@ -8,17 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.facts import (
-    Fact,
-    Family,
-    GroupFlooded,
-    NoQuerier,
-    QuerierSeen,
-)
-from multicast_harness._internal.facts.host_multicast import GroupCaptured
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening.queriers import QUERY_INTERVAL_S
-from multicast_harness._internal.net.protocols.listening.summary import NetworkSummary, Summary
+from ..facts import Fact, Family, GroupFlooded, NoQuerier, QuerierSeen
+from ..facts.host_multicast import GroupCaptured
+from ..net.protocols.dialect import Dialect
+from ..net.protocols.listening.queriers import QUERY_INTERVAL_S
+from ..net.protocols.listening.summary import NetworkSummary, Summary
 
 _FAMILIES = {Dialect.IGMP: Family.IGMP, Dialect.MLD: Family.MLD}
 

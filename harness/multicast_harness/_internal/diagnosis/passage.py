@@ -9,28 +9,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.firewall.firewall_findings import describe_drops
-from multicast_harness._internal.diagnosis.topics.firewall.flows import (
-    EPHEMERAL_PORT,
-    HostFlow,
-    Purpose,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import (
-    Extent,
-    host_firewalls,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.endpoints import Endpoint
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import host_states
-from multicast_harness._internal.diagnosis.topics.multicast import flow_findings
-from multicast_harness._internal.facts import Fact, HostAddress, KernelSetting
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.flows import MembershipList, MulticastRoute
-from multicast_harness._internal.facts.hosts import RouteTable
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.site.flows import Flow, FlowOrigin
+from ..facts import Fact, HostAddress, KernelSetting
+from ..facts.firewall import FirewallRules
+from ..facts.flows import MembershipList, MulticastRoute
+from ..facts.hosts import RouteTable
+from ..net.protocols.firewall.conditions import Field
+from ..site.flows import Flow, FlowOrigin
+from .fact_index import FactIndex
+from .graded_findings import Graded
+from .rule_types import Weight
+from .topics.firewall.firewall_findings import describe_drops
+from .topics.firewall.flows import EPHEMERAL_PORT, HostFlow, Purpose
+from .topics.firewall.host_firewall import Extent, host_firewalls
+from .topics.hosts.endpoints import Endpoint
+from .topics.hosts.host_state import host_states
+from .topics.multicast import flow_findings
 
 _AREAS: dict[type, str] = {
     FirewallRules: "firewall rules",

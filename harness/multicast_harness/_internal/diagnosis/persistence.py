@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.diagnosis.advice import absent_node_remedy
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    degraded_status,
-    status_time,
-)
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.facts import ClusterSeen, Fact
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
-from multicast_harness._internal.facts.text import format_duration
+from ..facts import ClusterSeen, Fact
+from ..facts.logs import EventKind, LogEvent
+from ..facts.text import format_duration
+from .advice import absent_node_remedy
+from .fact_index import FactIndex
+from .findings import RuleFinding
+from .incidents.current_state import degraded_status, status_time
+from .incidents.types import Timeline
 
 K = EventKind
 _RECOVERY_S = 60.0

@@ -7,16 +7,16 @@ import shlex
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cause_types import Cause
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.ranking import cited_facts
-from multicast_harness._internal.facts import GroupArrived, GroupJoined, HostAddress
-from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS
-from multicast_harness._internal.facts.hosts import Interface
-from multicast_harness._internal.facts.logs import LogEvent, NodeLog, VrrpMasters
-from multicast_harness._internal.facts.traffic import VrrpInUse
-from multicast_harness._internal.site.hosts import is_for_guests
+from ..facts import GroupArrived, GroupJoined, HostAddress
+from ..facts.event_kinds import VRRP_EVENTS
+from ..facts.hosts import Interface
+from ..facts.logs import LogEvent, NodeLog, VrrpMasters
+from ..facts.traffic import VrrpInUse
+from ..site.hosts import is_for_guests
+from .cause_types import Cause
+from .causes import CAUSES_BY_KEY
+from .fact_index import FactIndex
+from .ranking import cited_facts
 
 _WORD = re.compile(r"([ ;])")
 _NAME = re.compile(r"\w[\w.:@-]*")

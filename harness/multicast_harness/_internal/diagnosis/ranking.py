@@ -11,12 +11,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import product
 
-from multicast_harness._internal.diagnosis.cause_types import Cause, FaultSite, Level
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.switch_clock import NEAR_S
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.facts import Fact, TotemLogged
-from multicast_harness._internal.facts.logs import EventKind, LogEvent
+from ..facts import Fact, TotemLogged
+from ..facts.logs import EventKind, LogEvent
+from .cause_types import Cause, FaultSite, Level
+from .fact_index import FactIndex
+from .incidents.switch_clock import NEAR_S
+from .rule_types import Weight
 
 _INCONCLUSIVE = frozenset({"link-down"})
 """The keys of causes that only restate a failure without explaining it, and so are never probable."""

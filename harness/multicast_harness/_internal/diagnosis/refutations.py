@@ -9,39 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.graded_findings import Graded
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    degraded_status,
-)
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.corosync.corosync_findings import (
-    agreeing_configurations,
-    find_missing_device_votes,
-)
-from multicast_harness._internal.diagnosis.topics.corosync.planned_stops import (
-    find_missing_tie_breaker,
-    stops_of_half,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.firewalls import cited_listing
-from multicast_harness._internal.diagnosis.topics.hosts.endpoints import flow_endpoints
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import ring_paths
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import (
-    find_buffer_overflows,
-    large_buffers,
-)
-from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import (
-    find_long_loss_free_run,
-)
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import (
-    find_active_queriers,
-    find_flooding_switches,
-)
-from multicast_harness._internal.diagnosis.topics.vrrp.state import VirtualAddresses
-from multicast_harness._internal.facts import (
+from ..facts import (
     ClusterLink,
     Fact,
     Filtered,
@@ -54,15 +22,27 @@ from multicast_harness._internal.facts import (
     Snooping,
     Totem,
 )
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.facts.hosts import (
-    KnetLink,
-    UdpCounters,
-    UdpSocket,
-)
-from multicast_harness._internal.facts.logs import LogEvent, NodeLog
-from multicast_harness._internal.facts.names import join_names
+from ..facts.event_kinds import EventKind
+from ..facts.firewall import FirewallRules
+from ..facts.hosts import KnetLink, UdpCounters, UdpSocket
+from ..facts.logs import LogEvent, NodeLog
+from ..facts.names import join_names
+from .cause_types import FaultSite
+from .fact_index import FactIndex
+from .findings import RuleFinding
+from .graded_findings import Graded
+from .incidents.current_state import degraded_status
+from .rule_types import Weight
+from .topics.corosync.corosync_findings import agreeing_configurations, find_missing_device_votes
+from .topics.corosync.planned_stops import find_missing_tie_breaker, stops_of_half
+from .topics.firewall.firewalls import cited_listing
+from .topics.hosts.endpoints import flow_endpoints
+from .topics.hosts.host_paths import ring_paths
+from .topics.hosts.host_state import HostState, host_states
+from .topics.hosts.quality_findings import find_buffer_overflows, large_buffers
+from .topics.multicast.probe_findings import find_long_loss_free_run
+from .topics.multicast.switch_findings import find_active_queriers, find_flooding_switches
+from .topics.vrrp.state import VirtualAddresses
 
 _MIN_EXPLAINED_SHARE = 0.1
 """The share of a socket's drops that overflows must account for. The counters are read at different times."""

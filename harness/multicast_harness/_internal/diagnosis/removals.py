@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.facts import ClusterSeen, Fact
-from multicast_harness._internal.facts.hosts import CorosyncSettings, QuorumDevice
+from ..facts import ClusterSeen, Fact
+from ..facts.hosts import CorosyncSettings, QuorumDevice
 
 
 class NodeLists:

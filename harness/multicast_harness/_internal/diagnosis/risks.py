@@ -12,34 +12,22 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cause_types import Cause, Evidence
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    collection_time,
-    is_whole_now,
-)
-from multicast_harness._internal.diagnosis.ranking import cited_facts
-from multicast_harness._internal.diagnosis.review.health import shows_all_members
-from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import host_states
-from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import (
-    find_long_loss_free_run,
-)
-from multicast_harness._internal.diagnosis.topics.simulation import QUERIER_CAUSES
-from multicast_harness._internal.facts.hosts import Bond, KnetLink, TotemCounters
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.facts.patterns import EXPIRY_RANGE_S
-from multicast_harness._internal.facts.snooping import (
-    NoQuerier,
-    QuerierSeen,
-    RouterPorts,
-)
-from multicast_harness._internal.facts.switch_state import (
-    LastConfigured,
-    SwitchClock,
-)
-from multicast_harness._internal.facts.text import format_duration
-from multicast_harness._internal.facts.traffic import RunningDaemons
+from ..facts.hosts import Bond, KnetLink, TotemCounters
+from ..facts.logs import NodeLog
+from ..facts.patterns import EXPIRY_RANGE_S
+from ..facts.snooping import NoQuerier, QuerierSeen, RouterPorts
+from ..facts.switch_state import LastConfigured, SwitchClock
+from ..facts.text import format_duration
+from ..facts.traffic import RunningDaemons
+from .cause_types import Cause, Evidence
+from .fact_index import FactIndex
+from .incidents.current_state import collection_time, is_whole_now
+from .ranking import cited_facts
+from .review.health import shows_all_members
+from .rule_types import Weight
+from .topics.hosts.host_state import host_states
+from .topics.multicast.probe_findings import find_long_loss_free_run
+from .topics.simulation import QUERIER_CAUSES
 
 _ZERO_SOURCE = "querier-zero-source"
 _IGMP_FILTERS = ("host-firewall-igmp", "port-filters-igmp")

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from enum import IntEnum
 
-from multicast_harness._internal.diagnosis.cause_types import KnownCause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding
+from .cause_types import KnownCause
+from .fact_index import FactIndex
+from .findings import RuleFinding
 
 Find = Callable[[FactIndex], RuleFinding | Iterable[RuleFinding | None] | None]
 """A function that checks the facts, and returns None, one finding, or one finding per affected site."""

@@ -6,8 +6,8 @@ is the sum of the weights of its matching rules.
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.causes import DEFINITIONS
-from multicast_harness._internal.diagnosis.rule_types import DiagnosisRule, Weight
+from .causes import DEFINITIONS
+from .rule_types import DiagnosisRule, Weight
 
 __all__ = ["RULES", "DiagnosisRule", "Weight"]
 

@@ -10,8 +10,7 @@ from ipaddress import ip_interface
 from itertools import islice
 from typing import TypeVar
 
-from multicast_harness._internal.diagnosis.flow_inference import FlowInference
-from multicast_harness._internal.facts import (
+from ..facts import (
     ClusterLink,
     ClusterSeen,
     Fact,
@@ -26,8 +25,8 @@ from multicast_harness._internal.facts import (
     TotemSettings,
     TunnelGroup,
 )
-from multicast_harness._internal.facts.canonical import canonical_address, parse_ip_address
-from multicast_harness._internal.facts.traffic import (
+from ..facts.canonical import canonical_address, parse_ip_address
+from ..facts.traffic import (
     COROSYNC_PORT,
     QNETD_PORT,
     ClusterLayout,
@@ -37,7 +36,8 @@ from multicast_harness._internal.facts.traffic import (
     NameAddress,
     VrrpInUse,
 )
-from multicast_harness._internal.site.flows import Flow
+from ..site.flows import Flow
+from .flow_inference import FlowInference
 
 _F = TypeVar("_F")
 UNICAST_TRANSPORTS = frozenset({"knet", "udpu"})

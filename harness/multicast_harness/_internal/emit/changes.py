@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.emit.settings import Setting, Settings, Value
-from multicast_harness._internal.emit.substitution import ANY_ADDRESS
-from multicast_harness._internal.scenario.profiles import Profile
+from ..scenario.profiles import Profile
+from .settings import Setting, Settings, Value
+from .substitution import ANY_ADDRESS
 
 DEFAULT_MTU = 1500
 NO_ADDRESS = "0.0.0.0"  # noqa: S104  a query source address, not a bind address

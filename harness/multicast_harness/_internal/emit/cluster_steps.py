@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import Kind
-from multicast_harness._internal.emit.steps import Step, build_step
-from multicast_harness._internal.emit.substitution import TemplateValues
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site.cluster import KnetLink, Transport
+from ..plan.types.model import Plan
+from ..plan.workloads.corosync import PlanCorosync
+from ..site.cluster import KnetLink, Transport
+from . import data
+from .model import Kind
+from .steps import Step, build_step
+from .substitution import TemplateValues
 
 _Section = tuple[tuple[str, str], ...]
 """The nested sections that contain a setting. Each has a name and possibly a line that identifies it."""

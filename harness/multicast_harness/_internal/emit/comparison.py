@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from multicast_harness._internal.emit.changes import DEFAULT_MTU
-from multicast_harness._internal.emit.settings import settings_of
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.site.changes import SettingKey
-from multicast_harness._internal.site.port_flags import PORT_FLAGS
+from ..scenario.sections.switches import Switch
+from ..site.changes import SettingKey
+from ..site.port_flags import PORT_FLAGS
+from .changes import DEFAULT_MTU
+from .settings import settings_of
 
 UNTAGGED_VLAN, ALLOWED = "untagged VLAN", "allowed"
 _PORT_KEYS = (

@@ -5,12 +5,12 @@ from __future__ import annotations
 from functools import cache
 from pathlib import Path
 
-from multicast_harness._internal.emit.model import Effect, Kind, Platform, Procedure
-from multicast_harness._internal.emit.validation import validate
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario.profiles import is_file, renamed
-from multicast_harness._internal.scenario.profiles.kernels import RENAMED_PROFILES
-from multicast_harness._internal.scenario.source import read
+from ..errors import Problem, ScenarioError
+from ..scenario.profiles import is_file, renamed
+from ..scenario.profiles.kernels import RENAMED_PROFILES
+from ..scenario.source import read
+from .model import Effect, Kind, Platform, Procedure
+from .validation import validate
 
 FOLDER = Path(__file__).parent / "platforms"
 HOST = "linux-host"

@@ -6,17 +6,14 @@ import re
 from collections.abc import Collection, Iterable
 from functools import cache
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.ios_releases import major_release
-from multicast_harness._internal.emit.model import Effect, Platform
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
-from multicast_harness._internal.ingest.configs.base.setting_effects.links import (
-    LINK_SETTINGS,
-    SPANNING_TREE_SETTINGS,
-)
-from multicast_harness._internal.ingest.configs.read import PLATFORMS, Configuration
-from multicast_harness._internal.site.devices import Device
+from ..ingest.configs.base.classify import rule_for
+from ..ingest.configs.base.line_coverage import Clause
+from ..ingest.configs.base.setting_effects.links import LINK_SETTINGS, SPANNING_TREE_SETTINGS
+from ..ingest.configs.read import PLATFORMS, Configuration
+from ..site.devices import Device
+from . import data
+from .ios_releases import major_release
+from .model import Effect, Platform
 
 _PREFIX = re.compile(r"^(?:no|undo|default(?! mtu)|deactivate) ")
 _NEED_A_ROW = (*LINK_SETTINGS, *SPANNING_TREE_SETTINGS)

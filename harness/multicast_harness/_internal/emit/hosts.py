@@ -7,35 +7,21 @@ import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.cluster_steps import cluster_steps, fence_delay_steps
-from multicast_harness._internal.emit.model import Kind
-from multicast_harness._internal.emit.network import (
-    DeviceCommands,
-    commands_for_changes,
-    device_names,
-)
-from multicast_harness._internal.emit.steps import Step, Steps, build_step
-from multicast_harness._internal.emit.substitution import TemplateValues
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
-from multicast_harness._internal.net.protocols.firewall.nft_statements import (
-    Statement,
-    join_tokens,
-    statements,
-)
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.sections.bonds import Bond
-from multicast_harness._internal.scenario.sections.network import Firewall, Network, Nodes
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.site.openings import (
-    MANAGED_TABLES,
-    TRANSLATED_ZONES,
-    Opening,
-    firewalld_commands,
-    nft_arguments,
-)
+from ..net.protocols.firewall.names import PROTOCOLS
+from ..net.protocols.firewall.nft_statements import Statement, join_tokens, statements
+from ..plan.types.model import Plan
+from ..scenario.model import Scenario
+from ..scenario.profiles import Profile
+from ..scenario.sections.bonds import Bond
+from ..scenario.sections.network import Firewall, Network, Nodes
+from ..scenario.sections.tools import CorosyncUse
+from ..site.openings import MANAGED_TABLES, TRANSLATED_ZONES, Opening, firewalld_commands, nft_arguments
+from . import data
+from .cluster_steps import cluster_steps, fence_delay_steps
+from .model import Kind
+from .network import DeviceCommands, commands_for_changes, device_names
+from .steps import Step, Steps, build_step
+from .substitution import TemplateValues
 
 _IMPORTED_NIC = re.compile(r"eth0|link\d+|qdevice")
 """Matches the names that the importer gives to interfaces, whatever they are called on the real host."""

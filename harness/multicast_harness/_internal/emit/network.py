@@ -10,18 +10,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.changes import Defaults, is_verified_default, profile_defaults
-from multicast_harness._internal.emit.comparison import changed_values, comparable_settings
-from multicast_harness._internal.emit.model import Kind, Platform
-from multicast_harness._internal.emit.port_steps import port_steps
-from multicast_harness._internal.emit.real_names import bridge_name, with_port_names
-from multicast_harness._internal.emit.settings import Setting, Settings, Value, settings_of
-from multicast_harness._internal.emit.steps import Steps, describe_setting, steps_between
-from multicast_harness._internal.scenario.profiles import Profile, load
-from multicast_harness._internal.scenario.sections.network import Link, Network
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.site.changes import SettingKey
+from ..scenario.profiles import Profile, load
+from ..scenario.sections.network import Link, Network
+from ..scenario.sections.switches import Switch
+from ..site.changes import SettingKey
+from . import data
+from .changes import Defaults, is_verified_default, profile_defaults
+from .comparison import changed_values, comparable_settings
+from .model import Kind, Platform
+from .port_steps import port_steps
+from .real_names import bridge_name, with_port_names
+from .settings import Setting, Settings, Value, settings_of
+from .steps import Steps, describe_setting, steps_between
 
 _SECTIONS = ("switches", "bridges")
 _PREPARATIONS = frozenset({Kind.VLAN_SNOOPING_ON, Kind.SNOOPING_OFF})

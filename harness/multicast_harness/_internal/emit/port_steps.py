@@ -10,16 +10,16 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.emit.model import Kind, Platform
-from multicast_harness._internal.emit.steps import Step, Steps, build_step
-from multicast_harness._internal.emit.substitution import TemplateValues, is_safe_name, quote_name
-from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
-from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.scenario.sections.port_filters import AclEntry
-from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.site.port_flags import enabled_flags
+from ..net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
+from ..net.wire.ipv4 import ANY_ADDRESS
+from ..scenario.sections.port_filters import AclEntry
+from ..scenario.sections.switch_ports import SwitchPort
+from ..scenario.sections.switch_tree import SwitchTree
+from ..scenario.sections.switches import Switch
+from ..site.port_flags import enabled_flags
+from .model import Kind, Platform
+from .steps import Step, Steps, build_step
+from .substitution import TemplateValues, is_safe_name, quote_name
 
 MANUALLY = "make this change manually: "
 _PROTOCOLS = {number: name for name, number in PROTOCOL_NUMBERS.items()}

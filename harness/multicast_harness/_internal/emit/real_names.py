@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.emit.settings import Settings
-from multicast_harness._internal.scenario.sections.network import Link, Network
-from multicast_harness._internal.scenario.sections.switches import Switch
+from ..scenario.sections.network import Link, Network
+from ..scenario.sections.switches import Switch
+from .settings import Settings
 
 
 def with_port_names(settings: Settings, network: Network, name: str, switch: Switch) -> Settings:

@@ -13,15 +13,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import Kind
-from multicast_harness._internal.emit.network import DeviceCommands
-from multicast_harness._internal.emit.settings import Setting
-from multicast_harness._internal.emit.substitution import template_values
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.text import abbreviate
+from ..net.protocols.dialect import Dialect
+from ..plan.types.model import Plan, PlanSwitch
+from ..scenario.profiles import DataPlane
+from ..text import abbreviate
+from . import data
+from .model import Kind
+from .network import DeviceCommands
+from .settings import Setting
+from .substitution import template_values
 
 IGMP_V3 = 3
 """The IGMP version without report suppression, in which every host reports."""

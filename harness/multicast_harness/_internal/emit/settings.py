@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.scenario.sections.queriers import MldQuerier, Querier
-from multicast_harness._internal.scenario.sections.switches import MldSettings, Switch, SwitchSettings
-from multicast_harness._internal.scenario.storm_control import EVERY_PORT
+from ..scenario.sections.queriers import MldQuerier, Querier
+from ..scenario.sections.switches import MldSettings, Switch, SwitchSettings
+from ..scenario.storm_control import EVERY_PORT
 
 Value = bool | int | float | str
 _IGNORED_KEYS = frozenset(

@@ -5,19 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.model import Kind
-from multicast_harness._internal.emit.network import DeviceCommands
-from multicast_harness._internal.emit.port_steps import MANUALLY
-from multicast_harness._internal.emit.steps import Step, Steps
-from multicast_harness._internal.site.changes import (
-    CommandStatus,
-    HostCommands,
-    ManualEdit,
-    SiteChange,
-    SiteEdit,
-    SwitchCommands,
-)
+from ..site.changes import CommandStatus, HostCommands, ManualEdit, SiteChange, SiteEdit, SwitchCommands
+from . import data
+from .model import Kind
+from .network import DeviceCommands
+from .port_steps import MANUALLY
+from .steps import Step, Steps
 
 _LINUX = frozenset({data.HOST, data.LINUX_BRIDGE, "linux-bridge-vlans", "openvswitch"})
 BOND = "BOND"

@@ -11,16 +11,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.emit.changes import (
-    DEFAULT_MTU,
-    NO_ADDRESS,
-    Change,
-    Defaults,
-    changes_between,
-)
-from multicast_harness._internal.emit.model import OPPOSITE, Kind, Platform, Procedure
-from multicast_harness._internal.emit.settings import Setting, Settings, Value
-from multicast_harness._internal.emit.substitution import (
+from .changes import DEFAULT_MTU, NO_ADDRESS, Change, Defaults, changes_between
+from .model import OPPOSITE, Kind, Platform, Procedure
+from .settings import Setting, Settings, Value
+from .substitution import (
     ANY_ADDRESS,
     TemplateValues,
     is_port_number,

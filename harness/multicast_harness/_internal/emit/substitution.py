@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network
 
-from multicast_harness._internal.emit.settings import Setting, Value
+from .settings import Setting, Value
 
 _FIELD = re.compile(r"\{(\w+)\}")
 _NUMBERED = re.compile(r"(?:.*:)?p\d+")

@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import asdict
 
-from multicast_harness._internal.emit.model import Kind
-from multicast_harness._internal.emit.network import DeviceCommands
-from multicast_harness._internal.emit.steps import Step
-from multicast_harness._internal.emit.substitution import fill_placeholders
-from multicast_harness._internal.terminal import wrap_lines
+from ..terminal import wrap_lines
+from .model import Kind
+from .network import DeviceCommands
+from .steps import Step
+from .substitution import fill_placeholders
 
 _WAIT = "   wait for the querier's next query and verify the previous step before you continue"
 _COMMAND_LINE = re.compile(r" {7}| {5}(?:undo|verify): ")

@@ -8,10 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.emit.comparison import ALLOWED, UNTAGGED_VLAN
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.site.changes import SettingKey
-from multicast_harness._internal.site.devices import Port, vlan_subject
+from ..ingest.configs.read import Configuration
+from ..site.changes import SettingKey
+from ..site.devices import Port, vlan_subject
+from .comparison import ALLOWED, UNTAGGED_VLAN
 
 _DISABLED = ((r" disabled=yes", ""), (r"^(\s*)shutdown", r"\1no shutdown"), (r"^(\s*)disable\b", r"\1enable"))
 _LACP = ((r"\bmode=\S+", "mode=802.3ad"), (r"\b(?:passive|on)$", "active"), (r"\btrunk$", "lacp"))

@@ -8,11 +8,11 @@ from dataclasses import fields
 from pydantic import TypeAdapter, ValidationError
 from pydantic_core import ErrorDetails
 
-from multicast_harness._internal.emit.model import Effect, Kind, Platform, Procedure, StateCheck
-from multicast_harness._internal.emit.substitution import GENERAL_FIELDS, template_fields
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario.source import Node, closest, find, to_data
-from multicast_harness._internal.scenario.source.node import FilePosition, path_of
+from ..errors import Problem, ScenarioError
+from ..scenario.source import Node, closest, find, to_data
+from ..scenario.source.node import FilePosition, path_of
+from .model import Effect, Kind, Platform, Procedure, StateCheck
+from .substitution import GENERAL_FIELDS, template_fields
 
 _PLATFORMS = TypeAdapter(Platform)
 _TIME_FIELDS = {"seconds", "hundredths"}

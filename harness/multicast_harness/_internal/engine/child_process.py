@@ -11,7 +11,7 @@ import warnings
 from collections.abc import Callable
 from typing import NoReturn, TypeVar, cast
 
-from multicast_harness._internal.errors import LabError
+from ..errors import LabError
 
 Value = TypeVar("Value")
 

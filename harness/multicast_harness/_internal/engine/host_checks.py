@@ -16,14 +16,14 @@ from ipaddress import IPv4Address
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.engine.child_process import call_in_child
-from multicast_harness._internal.engine.kernels import cache
-from multicast_harness._internal.engine.kernels.support import is_supported_host
-from multicast_harness._internal.errors import HarnessError, HostError, LabError
-from multicast_harness._internal.net.sockets.platform import is_linux, system_name
+from ..errors import HarnessError, HostError, LabError
+from ..net.sockets.platform import is_linux, system_name
+from .child_process import call_in_child
+from .kernels import cache
+from .kernels.support import is_supported_host
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.netns.links.fabric import Fabric
+    from .netns.links.fabric import Fabric
 
 COROSYNC = "corosync"
 VIRTUAL_TIME = "virtual time"
@@ -221,8 +221,8 @@ def _isolated() -> tuple[Finding, ...]:
 
 def _probe_kernel() -> Iterator[Finding]:
     """Check privileges, networking, packet sockets and nftables. Each check depends on the previous check."""
-    from multicast_harness._internal.engine.netns.linux import namespaces, userns  # noqa: PLC0415  only the child loads the backend
-    from multicast_harness._internal.engine.runner import workers  # noqa: PLC0415
+    from .netns.linux import namespaces, userns  # noqa: PLC0415  only the child loads the backend
+    from .runner import workers  # noqa: PLC0415
 
     yield _try(
         "process monitoring (pidfd)",
@@ -264,9 +264,9 @@ def _files(limit: int) -> Finding:
 
 
 def _probe_network() -> Iterator[Finding]:
-    from multicast_harness._internal.engine.netns.links.fabric import Fabric  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.links.wiring import HostSpec, SwitchSpec  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
+    from .netns.links.fabric import Fabric  # noqa: PLC0415
+    from .netns.links.wiring import HostSpec, SwitchSpec  # noqa: PLC0415
+    from .netns.linux import error_hints  # noqa: PLC0415
 
     host = HostSpec(
         name=_HOST,
@@ -296,8 +296,8 @@ def _probe_network() -> Iterator[Finding]:
 
 
 def _probe_bridge(fabric: Fabric) -> Finding:
-    from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.switches import kernel_bridge  # noqa: PLC0415
+    from .netns.linux import error_hints  # noqa: PLC0415
+    from .netns.switches import kernel_bridge  # noqa: PLC0415
 
     def read_querier() -> None:
         fabric.bridge_options(_SWITCH, {"mcast_querier": 1})
@@ -315,7 +315,7 @@ def _probe_bridge(fabric: Fabric) -> Finding:
 
 
 def _probe_sandbox(fabric: Fabric) -> Finding:
-    from multicast_harness._internal.engine.netns.persistent.sandboxes import SANDBOX_HINT, Sandboxes  # noqa: PLC0415
+    from .netns.persistent.sandboxes import SANDBOX_HINT, Sandboxes  # noqa: PLC0415
 
     def enter_sandbox() -> None:
         rooms = Sandboxes("")
@@ -333,15 +333,15 @@ def _probe_sandbox(fabric: Fabric) -> Finding:
 
 
 def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
-    from multicast_harness._internal.engine.netns.hosts.kernel_report_filter import mute_kernel  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.links.losses import Losses  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.linux.namespaces import inside  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.switches.data_plane import DataPlane  # noqa: PLC0415
-    from multicast_harness._internal.net.protocols.dialect import Dialect  # noqa: PLC0415
-    from multicast_harness._internal.net.sockets.packet import Tap  # noqa: PLC0415
-    from multicast_harness._internal.plan.types.impairment import Impairment  # noqa: PLC0415
+    from ..net.protocols.dialect import Dialect  # noqa: PLC0415
+    from ..net.sockets.packet import Tap  # noqa: PLC0415
+    from ..plan.types.impairment import Impairment  # noqa: PLC0415
+    from .netns.hosts.kernel_report_filter import mute_kernel  # noqa: PLC0415
+    from .netns.links.losses import Losses  # noqa: PLC0415
+    from .netns.linux import error_hints  # noqa: PLC0415
+    from .netns.linux.namespaces import inside  # noqa: PLC0415
+    from .netns.linux.sockets import INTERFACE  # noqa: PLC0415
+    from .netns.switches.data_plane import DataPlane  # noqa: PLC0415
 
     namespace = fabric.switch_fd(_SWITCH)
 
@@ -391,9 +391,9 @@ def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
 
 def _probe_host_features() -> Iterator[Finding]:
     """Try the features that the commands and programs of a host can use, in a separate network namespace."""
-    from multicast_harness._internal.engine.netns.hosts.commands import find_tool, run_commands  # noqa: PLC0415
-    from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside  # noqa: PLC0415
-    from multicast_harness._internal.site.linux_commands import parse_command  # noqa: PLC0415
+    from ..site.linux_commands import parse_command  # noqa: PLC0415
+    from .netns.hosts.commands import find_tool, run_commands  # noqa: PLC0415
+    from .netns.linux.namespaces import create_namespace, inside  # noqa: PLC0415
 
     def route_multicast() -> None:
         with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IGMP) as sock:
@@ -426,7 +426,7 @@ def _try(name: str, do: Callable[[], object], *, cure: str, cost: str, needed: b
     except HostError as error:
         return Finding(name=name, ok=False, detail=error.missing, needed=needed, cure=error.cure, cost=cost)
     except OSError as error:
-        from multicast_harness._internal.engine.netns.linux import error_hints  # noqa: PLC0415
+        from .netns.linux import error_hints  # noqa: PLC0415
 
         cure = error_hints.hint_for_errno(error.errno, cure)
         return Finding(name=name, ok=False, detail=str(error), needed=needed, cure=cure, cost=cost)

@@ -7,7 +7,7 @@ import os
 import sys
 from pathlib import Path
 
-from multicast_harness._internal import caches
+from .. import caches
 
 try:
     import fcntl

@@ -4,15 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.engine.host_checks import (
-    BONDING,
-    COROSYNC,
-    VIRTUAL_TIME,
-    VLAN_FILTERING,
-    VLANS,
-    Finding,
-)
-from multicast_harness._internal.engine.kernels.support import is_supported_host
+from .host_checks import BONDING, COROSYNC, VIRTUAL_TIME, VLAN_FILTERING, VLANS, Finding
+from .kernels.support import is_supported_host
 
 _CI = "scenarios in CI"
 _FAULTS = "reproducing faults"

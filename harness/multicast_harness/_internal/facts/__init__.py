@@ -9,19 +9,9 @@ This module exports the most widely used facts. ``fact_types`` defines them, and
 
 from __future__ import annotations
 
-from multicast_harness._internal.facts.cluster import (
-    ClusterLink,
-    ClusterSeen,
-    Totem,
-    TotemLogged,
-    TotemSettings,
-)
-from multicast_harness._internal.facts.host_filters import (
-    Filtered,
-    HostFilter,
-    Origin,
-)
-from multicast_harness._internal.facts.host_multicast import (
+from .cluster import ClusterLink, ClusterSeen, Totem, TotemLogged, TotemSettings
+from .host_filters import Filtered, HostFilter, Origin
+from .host_multicast import (
     GroupArrived,
     GroupFlooded,
     GroupJoined,
@@ -33,21 +23,11 @@ from multicast_harness._internal.facts.host_multicast import (
     ReversePathDrops,
     TunnelGroup,
 )
-from multicast_harness._internal.facts.observation import DescribedFact, Place
-from multicast_harness._internal.facts.patterns import ProbeFigures
-from multicast_harness._internal.facts.port_settings import (
-    DescribedPort,
-    DescribedPorts,
-    PortProblem,
-    PortRestriction,
-    TrunkLacks,
-)
-from multicast_harness._internal.facts.probes import (
-    NothingHeard,
-    PeerSilent,
-    Pinged,
-)
-from multicast_harness._internal.facts.snooping import (
+from .observation import DescribedFact, Place
+from .patterns import ProbeFigures
+from .port_settings import DescribedPort, DescribedPorts, PortProblem, PortRestriction, TrunkLacks
+from .probes import NothingHeard, PeerSilent, Pinged
+from .snooping import (
     Family,
     Members,
     NoQuerier,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.facts.observation import DescribedFact
+from .observation import DescribedFact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from multicast_harness._internal.facts import DescribedFact
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.site.firewall import ListedRule, Listing
+from ..site.firewall import ListedRule, Listing
+from . import DescribedFact
+from .canonical import parse_ip_address
 
 FRONT_ENDS = ("firewalld", "ufw")
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from multicast_harness._internal.facts.observation import DescribedFact
-from multicast_harness._internal.site.flows import Flow
+from ..site.flows import Flow
+from .observation import DescribedFact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

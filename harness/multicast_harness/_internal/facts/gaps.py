@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from multicast_harness._internal.facts import Place
+from . import Place
 
 
 class GapKind(Enum):

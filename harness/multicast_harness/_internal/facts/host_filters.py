@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import ClassVar
 
-from multicast_harness._internal.facts.observation import DescribedFact
-from multicast_harness._internal.facts.snooping import Family
+from .observation import DescribedFact
+from .snooping import Family
 
 
 class Filtered(Enum):

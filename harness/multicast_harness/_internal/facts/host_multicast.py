@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from multicast_harness._internal.facts.observation import DescribedFact
-from multicast_harness._internal.site.flows import Flow
-from multicast_harness._internal.text import count
+from ..site.flows import Flow
+from ..text import count
+from .observation import DescribedFact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,8 +10,8 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import ClassVar
 
-from multicast_harness._internal.facts import DescribedFact
-from multicast_harness._internal.site.hosts import HostInterface
+from ..site.hosts import HostInterface
+from . import DescribedFact
 
 CAPACITY_SETTINGS = ("rmem_default", "rmem_max", "nf_conntrack_count", "nf_conntrack_max")
 """The kernel settings that show whether a buffer or table can be too small."""

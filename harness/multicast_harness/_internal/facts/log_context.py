@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import NamedTuple
 
-from multicast_harness._internal.facts.logs import LogEvent
+from .logs import LogEvent
 
 
 class Severity(IntEnum):

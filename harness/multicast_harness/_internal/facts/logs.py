@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
-from multicast_harness._internal.facts import DescribedFact, Totem, TotemLogged
-from multicast_harness._internal.facts.event_kinds import EventKind, LineOrder
-from multicast_harness._internal.facts.procedures import ProcedureStep
-from multicast_harness._internal.facts.text import name_node, name_nodes
+from . import DescribedFact, Totem, TotemLogged
+from .event_kinds import EventKind, LineOrder
+from .procedures import ProcedureStep
+from .text import name_node, name_nodes
 
 __all__ = ["EventKind", "LogEvent", "NodeLog", "SuspendedCorosync", "VrrpMasters", "summarise_totem"]
 

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
-from multicast_harness._internal.facts import DescribedFact
-from multicast_harness._internal.facts.names import join_names
+from . import DescribedFact
+from .names import join_names
 
 PACEMAKER_DAEMONS = (
     *("pacemakerd", "pacemaker-controld", "pacemaker-schedulerd", "pacemaker-fenced"),

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import ClassVar, assert_never
 
-from multicast_harness._internal.facts.observation import DescribedFact
-from multicast_harness._internal.net.protocols.probes.program import Cast
+from ..net.protocols.probes.program import Cast
+from .observation import DescribedFact
 
 NEGLIGIBLE_LOSS = 0.01
 """The fraction of loss that is considered negligible. The Proxmox VE multicast test accepts less than 1%."""

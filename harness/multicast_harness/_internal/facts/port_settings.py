@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import ClassVar
 
-from multicast_harness._internal.facts.observation import DescribedFact
+from .observation import DescribedFact
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,14 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import ClassVar
 
-from multicast_harness._internal.facts import (
-    DescribedFact,
-    DescribedPort,
-    DescribedPorts,
-    Fact,
-    Place,
-)
-from multicast_harness._internal.site.devices import Device, Port
+from ..site.devices import Device, Port
+from . import DescribedFact, DescribedPort, DescribedPorts, Fact, Place
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from multicast_harness._internal.facts.observation import DescribedFact
-from multicast_harness._internal.facts.patterns import NEGLIGIBLE_LOSS
+from .observation import DescribedFact
+from .patterns import NEGLIGIBLE_LOSS
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

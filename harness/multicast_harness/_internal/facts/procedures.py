@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from enum import Enum
 from math import inf
 
-from multicast_harness._internal.facts import DescribedFact
-from multicast_harness._internal.facts.text import format_duration
+from . import DescribedFact
+from .text import format_duration
 
 COROSYNC_GROUP = "corosync"
 """The target of the steps that list the members of corosync."""

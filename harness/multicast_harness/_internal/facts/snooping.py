@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import ClassVar
 
-from multicast_harness._internal.facts.observation import DescribedFact
+from .observation import DescribedFact
 
 
 class Family(Enum):

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
-from multicast_harness._internal.facts.disable_reasons import DISABLE_REASONS
-from multicast_harness._internal.facts.observation import DescribedFact
+from .disable_reasons import DISABLE_REASONS
+from .observation import DescribedFact
 
 
 class PortState(Enum):

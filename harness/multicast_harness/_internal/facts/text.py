@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.text import join_names
+from ..text import join_names
 
 _MAX_NAMES = 4
 _MINUTES_FROM_S = 120

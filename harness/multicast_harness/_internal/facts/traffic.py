@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from multicast_harness._internal.facts import DescribedFact, Family, Place
+from . import DescribedFact, Family, Place
 
 COROSYNC_PORT = 5405
 QNETD_PORT = 5403

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import IntEnum, StrEnum
 
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.observation import Place
+from .logs import LogEvent
+from .observation import Place
 
 
 class TriggerKind(StrEnum):

@@ -12,9 +12,9 @@ from enum import StrEnum
 from itertools import combinations
 from typing import NamedTuple
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
-from multicast_harness._internal.health.symptom import Symptom, View
+from ..analysis.verdicts.phrases import listed
+from ..diagnosis.topics.hosts.link_directions import Delivery
+from .symptom import Symptom, View
 
 _TOLERANCE_S, _TOLERANCE_SHARE = 30.0, 0.25
 

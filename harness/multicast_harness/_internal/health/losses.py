@@ -6,9 +6,9 @@ from collections.abc import Collection
 from dataclasses import dataclass
 from itertools import combinations, permutations
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.health.comparison import GROUP, Aspect, Property, is_roughly_equal
-from multicast_harness._internal.text import describe_paths
+from ..analysis.verdicts.phrases import listed
+from ..text import describe_paths
+from .comparison import GROUP, Aspect, Property, is_roughly_equal
 
 Pairs = frozenset[tuple[str, str]]
 """Senders and their receivers."""

@@ -6,28 +6,14 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import product
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.redundancy import (
-    DownLink,
-    down_links,
-    has_link_records,
-    without_device_vote,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
-from multicast_harness._internal.health.comparison import (
-    DEVICE,
-    PROGRESS,
-    RING,
-    Aspect,
-    HealthPattern,
-    Property,
-    pattern_of,
-    view_properties,
-)
-from multicast_harness._internal.health.losses import Losses
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..analysis.observations.history import History
+from ..analysis.verdicts.availability import Availability
+from ..analysis.verdicts.redundancy import DownLink, down_links, has_link_records, without_device_vote
+from ..diagnosis.topics.hosts.link_directions import Delivery
+from ..plan.workloads.corosync import PlanCorosync
+from .comparison import DEVICE, PROGRESS, RING, Aspect, HealthPattern, Property, pattern_of, view_properties
+from .losses import Losses
+from .symptom import Symptom, View
 
 _STALL_S = 1.0
 """The shortest delay of messages that counts as a stall."""

@@ -6,9 +6,9 @@ import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import (
+from ..analysis.verdicts.redundancy import DownLink
+from ..diagnosis.fact_index import FactIndex
+from ..diagnosis.incidents.current_state import (
     collection_time,
     ends_with_shutdown,
     is_stalled_now,
@@ -18,20 +18,16 @@ from multicast_harness._internal.diagnosis.incidents.current_state import (
     restarted_nodes,
     starved_nodes,
 )
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import stopped_hosts
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import (
-    link_directions,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import damaged_frames
-from multicast_harness._internal.diagnosis.topics.multicast.delivery_findings import (
-    uptime_at_loss_s,
-)
-from multicast_harness._internal.facts import ClusterLink, ClusterSeen
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.hosts import QuorumDevice
-from multicast_harness._internal.facts.patterns import NEGLIGIBLE_LOSS
-from multicast_harness._internal.health.symptom import Symptom, View
+from ..diagnosis.incidents.types import Timeline
+from ..diagnosis.topics.hosts.host_paths import stopped_hosts
+from ..diagnosis.topics.hosts.link_directions import link_directions
+from ..diagnosis.topics.hosts.quality_findings import damaged_frames
+from ..diagnosis.topics.multicast.delivery_findings import uptime_at_loss_s
+from ..facts import ClusterLink, ClusterSeen
+from ..facts.event_kinds import EventKind
+from ..facts.hosts import QuorumDevice
+from ..facts.patterns import NEGLIGIBLE_LOSS
+from .symptom import Symptom, View
 
 _SAME_MEMBERSHIP_S = 3.0
 _MIN_RETRANSMITS = 20

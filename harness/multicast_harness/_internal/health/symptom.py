@@ -6,13 +6,10 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from itertools import combinations
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink, describe_down_links
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import (
-    Delivery,
-    Direction,
-)
-from multicast_harness._internal.text import describe_paths
+from ..analysis.verdicts.phrases import listed
+from ..analysis.verdicts.redundancy import DownLink, describe_down_links
+from ..diagnosis.topics.hosts.link_directions import Delivery, Direction
+from ..text import describe_paths
 
 _MAX_GROUPS = 4
 

@@ -7,29 +7,24 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import BridgeVlans, Interface
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_COMMAND
-from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_FILES
-from multicast_harness._internal.ingest.configs.linux.running_state import Listings
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
-from multicast_harness._internal.ingest.draft.hosts.uplinks import (
-    ipv4_addresses,
-    is_in_subnet,
-    uplink,
-    uplink_at,
-)
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.host_inputs import Selection
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.descriptions import INTERFACE
-from multicast_harness._internal.site.host_files import HOSTS_FILE, parse_hosts
-from multicast_harness._internal.site.names import match_device_name, source_device
+from ..assumptions import Assumption, AssumptionCode
+from ..diagnosis.topics.hosts.host_state import HostState
+from ..facts import Fact
+from ..facts.hosts import BridgeVlans, Interface
+from ..site.cluster import ClusterConfig
+from ..site.descriptions import INTERFACE
+from ..site.host_files import HOSTS_FILE, parse_hosts
+from ..site.names import match_device_name, source_device
+from .bundles import Member
+from .configs.base.line_coverage import LineStatus
+from .configs.linux.decisions import UNKNOWN_COMMAND
+from .configs.linux.ifupdown import INCLUDES_FILES
+from .configs.linux.running_state import Listings
+from .configs.read import Configuration
+from .draft.cluster_networks import parse_ipv4
+from .draft.hosts.uplinks import ipv4_addresses, is_in_subnet, uplink, uplink_at
+from .file_parser import InputFile
+from .host_inputs import Selection
 
 _LOCAL_SETTING = re.compile(
     r"(?:logging|system|resources|uidgid|qb)\.|totem\.(?:keyfile|nodeid)|.*bindnetaddr"

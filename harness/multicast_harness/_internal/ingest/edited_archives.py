@@ -10,19 +10,15 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.service_files import (
-    all_files,
-    firewalld_item,
-    is_proxmox_file,
-)
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
-from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import digest_of
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
-from multicast_harness._internal.site.firewall import Table
-from multicast_harness._internal.site.ufw_files import UFW_FILES, listing_after_reload
+from ..site.firewall import Table
+from ..site.ufw_files import UFW_FILES, listing_after_reload
+from .bundles import Member
+from .bundles.service_files import all_files, firewalld_item, is_proxmox_file
+from .draft.firewall.rule_texts import listing_of
+from .file_keys import file_key
+from .file_parser import digest_of
+from .load import Site
+from .outputs.firewall.nft_scripts import FLUSH_RULESET
 
 _SHARED_FOLDER, _NODE_FOLDER = "/etc/pve/", "/etc/pve/local/"
 _SHARED_PATH_BY_LOCAL = {

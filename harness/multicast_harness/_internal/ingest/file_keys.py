@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.ingest.load import Site
+from .load import Site
 
 
 def file_key(site: Site, name: str) -> str:

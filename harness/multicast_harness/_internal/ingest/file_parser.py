@@ -10,41 +10,36 @@ from enum import Enum, auto
 from functools import cached_property
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import HarnessError, ScenarioError
-from multicast_harness._internal.facts import Place
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.ingest.bundles import (
-    STDIN,
-    InputFileError,
-    Member,
-    MemberKind,
-)
-from multicast_harness._internal.ingest.bundles.service_files import service_of
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.linux.hosts import cluster_text
-from multicast_harness._internal.ingest.configs.pasted import with_host
-from multicast_harness._internal.ingest.configs.read import Configuration, detect_platform, read_all
-from multicast_harness._internal.ingest.configs.unsupported import unsupported_format
-from multicast_harness._internal.ingest.draft.evidence import Evidence
-from multicast_harness._internal.ingest.draft.neighbours.netbox import with_commas
-from multicast_harness._internal.ingest.draft.outputs import Outputs, outputs
-from multicast_harness._internal.ingest.host_inputs import RunningState
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
-from multicast_harness._internal.ingest.outputs.base.text import Line, numbered_lines, parse_prompt
-from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
-from multicast_harness._internal.ingest.outputs.log_stream import read_log
-from multicast_harness._internal.ingest.outputs.read import read
-from multicast_harness._internal.ingest.outputs.switching.switch_log import is_switch_message
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.scenario.cluster_config.read import read as read_cluster
-from multicast_harness._internal.scenario.source.decoding import decode
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import Device
+from ..assumptions import Assumption, AssumptionCode
+from ..errors import HarnessError, ScenarioError
+from ..facts import Place
+from ..facts.gaps import Gap, GapKind
+from ..net.wire.malformed import Malformed
+from ..scenario.cluster_config.read import read as read_cluster
+from ..scenario.source.decoding import decode
+from ..secrets import redact
+from ..site.cluster import ClusterConfig
+from ..site.devices import Device
+from .bundles import STDIN, InputFileError, Member, MemberKind
+from .bundles.service_files import service_of
+from .configs.base.line_coverage import LineCoverage, LineStatus
+from .configs.base.line_rules import Impact
+from .configs.base.platform import Platform
+from .configs.linux.hosts import cluster_text
+from .configs.pasted import with_host
+from .configs.read import Configuration, detect_platform, read_all
+from .configs.unsupported import unsupported_format
+from .draft.evidence import Evidence
+from .draft.neighbours.netbox import with_commas
+from .draft.outputs import Outputs, outputs
+from .host_inputs import RunningState
+from .outputs.base.log_lines import is_log_line
+from .outputs.base.parsed_output import ParsedOutput, Section
+from .outputs.base.text import Line, numbered_lines, parse_prompt
+from .outputs.firewall.nft_scripts import FLUSH_RULESET
+from .outputs.log_stream import read_log
+from .outputs.read import read
+from .outputs.switching.switch_log import is_switch_message
 
 CAPTURE = "packet capture"
 """The name of the section that represents a capture file."""
@@ -417,9 +412,9 @@ def _is_long_log(member: Member) -> bool:
 
 def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> ParsedOutput:
     """Analyse a capture as ``mcast listen --read`` does. The section's range counts frames, not lines."""
-    from multicast_harness._internal.diagnosis.listener_facts import facts_from_summary  # noqa: PLC0415
-    from multicast_harness._internal.net.protocols.listening.listener import Listener  # noqa: PLC0415  rarely needed
-    from multicast_harness._internal.net.wire import pcap  # noqa: PLC0415
+    from ..diagnosis.listener_facts import facts_from_summary  # noqa: PLC0415
+    from ..net.protocols.listening.listener import Listener  # noqa: PLC0415  rarely needed
+    from ..net.wire import pcap  # noqa: PLC0415
 
     listener, count, began_s, last_s = Listener(), 0, 0.0, 0.0
     with member.open() as stream:

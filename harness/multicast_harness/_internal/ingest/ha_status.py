@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.bundles import Inputs, MemberKind
-from multicast_harness._internal.ingest.outputs.hosts.system import HA_MANAGER, HA_SERVICE
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.names import match_device_name
+from ..site.names import match_device_name
+from .bundles import Inputs, MemberKind
+from .outputs.hosts.system import HA_MANAGER, HA_SERVICE
+from .service_inputs import read_text
 
 _COMMAND = "ha-manager status"
 _HEADER = "quorum OK"

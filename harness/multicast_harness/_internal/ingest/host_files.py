@@ -5,20 +5,20 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.ingest.bundles.catalogue import has_network_settings
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
-from multicast_harness._internal.ingest.bundles.names import base_name
-from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.linux.file_splitting import split_host_files
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.host_inputs import RunningState, network_files
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.host_files import HOSTS_FILE, HostFile
+from ..site.host_files import HOSTS_FILE, HostFile
+from .bundles import Member
+from .bundles.catalogue import has_network_settings
+from .bundles.file_sets import NetworkFiles
+from .bundles.names import base_name
+from .bundles.service_files import all_files
+from .configs.base.line_coverage import LineCoverage
+from .configs.linux.file_splitting import split_host_files
+from .configs.read import Configuration
+from .file_parser import InputFile
+from .host_inputs import RunningState, network_files
+from .load import Site
+from .outputs.base.text import numbered_lines
+from .service_inputs import read_text
 
 _USUAL_FOLDERS = {
     "/etc/network/interfaces.d": re.compile(r"/interfaces\.d/([^/]+)$"),

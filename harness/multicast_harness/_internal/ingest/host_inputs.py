@@ -12,22 +12,17 @@ import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import BridgeVlans, Interface
-from multicast_harness._internal.ingest.bundles import Inputs, Member, MemberKind
-from multicast_harness._internal.ingest.bundles.content import from_bytes
-from multicast_harness._internal.ingest.bundles.file_sets import join_network_files
-from multicast_harness._internal.ingest.configs.linux.running_state import (
-    RUNNING_STATE,
-    Listings,
-    build_device,
-    missing_part,
-)
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.ingest.outputs.base.records import Record, records
+from ..assumptions import Assumption, AssumptionCode
+from ..diagnosis.topics.hosts.host_state import HostState
+from ..facts import Fact
+from ..facts.hosts import BridgeVlans, Interface
+from .bundles import Inputs, Member, MemberKind
+from .bundles.content import from_bytes
+from .bundles.file_sets import join_network_files
+from .configs.linux.running_state import RUNNING_STATE, Listings, build_device, missing_part
+from .configs.read import Configuration
+from .outputs.base.parsed_output import ParsedOutput
+from .outputs.base.records import Record, records
 
 CLUSTER_FILES = (
     "/etc/corosync/corosync.conf",

@@ -15,24 +15,25 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import stopped_hosts
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import BridgeVlans, Interface
-from multicast_harness._internal.facts.traffic import CorosyncVersion
-from multicast_harness._internal.ingest.bundles import (
-    STDIN,
-    InputFileError,
-    Inputs,
-    Member,
-    MemberKind,
-    open_inputs,
-)
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
-from multicast_harness._internal.ingest.bundles.limits import MAX_CONFIGURATION_BYTES
-from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
-from multicast_harness._internal.ingest.cluster_inputs import (
+from ..assumptions import Assumption, AssumptionCode
+from ..diagnosis.fact_index import FactIndex
+from ..diagnosis.topics.hosts.host_paths import stopped_hosts
+from ..facts import Fact
+from ..facts.hosts import BridgeVlans, Interface
+from ..facts.traffic import CorosyncVersion
+from ..scenario import profiles
+from ..scenario.file_names import SUFFIXES
+from ..site.ceph import CephConfig
+from ..site.cluster import ClusterConfig
+from ..site.flows import Flow
+from ..site.hosts import VirtualAddress
+from ..site.neighbours import unmatched_cables
+from ..site_options import NO_OPTIONS, SiteOptions
+from .bundles import STDIN, InputFileError, Inputs, Member, MemberKind, open_inputs
+from .bundles.file_sets import NetworkFiles
+from .bundles.limits import MAX_CONFIGURATION_BYTES
+from .bundles.service_files import firewalld_item
+from .cluster_inputs import (
     add_pasted_hosts,
     choose_cluster,
     cluster_differences,
@@ -43,35 +44,27 @@ from multicast_harness._internal.ingest.cluster_inputs import (
     node_aliases,
     tag_differences,
 )
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.pasted import with_host
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.evidence import Evidence
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
-from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch
-from multicast_harness._internal.ingest.draft.nodes import known_nodes
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
-from multicast_harness._internal.ingest.host_inputs import Selection, select_members
-from multicast_harness._internal.ingest.material import Material, parse_members
-from multicast_harness._internal.ingest.observed_state import observed_faults
-from multicast_harness._internal.ingest.outputs.read import read as read_outputs
-from multicast_harness._internal.ingest.service_inputs import (
+from .configs.base.line_coverage import LineStatus
+from .configs.pasted import with_host
+from .configs.read import Configuration
+from .draft.evidence import Evidence
+from .draft.hosts.uplinks import is_host
+from .draft.measured_profiles import MeasuredSwitch
+from .draft.nodes import known_nodes
+from .draft.progress import named_switches
+from .file_parser import FileParser, FileStatus, InputFile, digest_of
+from .host_inputs import Selection, select_members
+from .material import Material, parse_members
+from .observed_state import observed_faults
+from .outputs.read import read as read_outputs
+from .service_inputs import (
     FirewalldFolder,
     choose_ceph,
     firewalld_folders,
     firewalld_rules,
     virtual_addresses,
 )
-from multicast_harness._internal.ingest.switch_state import hidden_mtus, reported_mtus, with_reported_mtus
-from multicast_harness._internal.scenario import profiles
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.site.ceph import CephConfig
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.flows import Flow
-from multicast_harness._internal.site.hosts import VirtualAddress
-from multicast_harness._internal.site.neighbours import unmatched_cables
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from .switch_state import hidden_mtus, reported_mtus, with_reported_mtus
 
 _NOT_CURRENT = re.compile(
     r"(?:~|,v|\.(?:bak|old|orig|swp|(?P<text>md|rst|html?)|pdf|png|jpe?g|svg|docx|xlsx|vsdx))$", re.IGNORECASE

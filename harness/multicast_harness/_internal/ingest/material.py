@@ -6,24 +6,24 @@ import re
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.flows import FlowSpecified
-from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.facts.hosts import LearnedAddress
-from multicast_harness._internal.facts.log_context import LogContext
-from multicast_harness._internal.ingest.bundles import STDIN, InputFileError, Inputs, Member, MemberKind
-from multicast_harness._internal.ingest.file_parser import MAX_OUTPUT_BYTES, FileParser, unreadable
-from multicast_harness._internal.ingest.host_inputs import applied_network_files
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
-from multicast_harness._internal.ingest.outputs.log_stream import LogOutput, redact_message
-from multicast_harness._internal.ingest.outputs.read import read, resolve_omping_hosts
-from multicast_harness._internal.ingest.unused_corosync import UNUSED, bystander_files, unused_corosync_files
-from multicast_harness._internal.secrets import redact_lines
-from multicast_harness._internal.site.flows import Flow
-from multicast_harness._internal.terminal import replace_unprintable
+from ..assumptions import Assumption, AssumptionCode
+from ..facts import Fact
+from ..facts.flows import FlowSpecified
+from ..facts.gaps import GapKind
+from ..facts.hosts import LearnedAddress
+from ..facts.log_context import LogContext
+from ..secrets import redact_lines
+from ..site.flows import Flow
+from ..terminal import replace_unprintable
+from .bundles import STDIN, InputFileError, Inputs, Member, MemberKind
+from .file_parser import MAX_OUTPUT_BYTES, FileParser, unreadable
+from .host_inputs import applied_network_files
+from .outputs.base.log_lines import is_log_line
+from .outputs.base.parsed_output import ParsedOutput
+from .outputs.base.text import numbered_lines
+from .outputs.log_stream import LogOutput, redact_message
+from .outputs.read import read, resolve_omping_hosts
+from .unused_corosync import UNUSED, bystander_files, unused_corosync_files
 
 LineKey = tuple[str, int]
 """The source and the number of an input line."""

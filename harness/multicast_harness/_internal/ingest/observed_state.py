@@ -4,30 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.cause_types import Level
-from multicast_harness._internal.diagnosis.causes import MODELLED_CAUSES
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.removals import without_removed
-from multicast_harness._internal.diagnosis.review.summary import review
-from multicast_harness._internal.facts import (
-    ClusterLink,
-    ClusterSeen,
-    Fact,
-    TotemSettings,
-)
-from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import (
-    CorosyncUnreachable,
-    KnetLink,
-    QuorumDevice,
-)
-from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.ingest.bundles import STDIN
-from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
-from multicast_harness._internal.ingest.material import LineKey, Material
-from multicast_harness._internal.terminal import replace_unprintable
+from ..assumptions import Assumption, AssumptionCode
+from ..diagnosis import diagnose
+from ..diagnosis.cause_types import Level
+from ..diagnosis.causes import MODELLED_CAUSES
+from ..diagnosis.fact_index import FactIndex
+from ..diagnosis.removals import without_removed
+from ..diagnosis.review.summary import review
+from ..facts import ClusterLink, ClusterSeen, Fact, TotemSettings
+from ..facts.gaps import Gap, GapKind
+from ..facts.hosts import CorosyncUnreachable, KnetLink, QuorumDevice
+from ..facts.logs import NodeLog
+from ..terminal import replace_unprintable
+from .bundles import STDIN
+from .host_inputs import CLUSTER_FILES
+from .material import LineKey, Material
 
 DIAGNOSE_ADVICE = "; run mcast diagnose"
 STATUS_ADVICE = "; mcast diagnose looks for the cause"

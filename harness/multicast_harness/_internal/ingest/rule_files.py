@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.outputs.base.text import parse_prompt
-from multicast_harness._internal.site.firewall import IP_TOOLS
-from multicast_harness._internal.site.rule_files import RuleFile
+from ..site.firewall import IP_TOOLS
+from ..site.rule_files import RuleFile
+from .file_parser import InputFile
+from .outputs.base.text import parse_prompt
 
 
 def rule_files(file: InputFile) -> list[RuleFile]:

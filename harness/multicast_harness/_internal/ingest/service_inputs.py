@@ -7,32 +7,27 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.facts.traffic import VrrpInUse
-from multicast_harness._internal.ingest.bundles import InputFileError, Inputs, Member
-from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item, is_ceph_file
-from multicast_harness._internal.ingest.configs.linux.ceph import parse_ceph
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
-    FILTER_TABLE,
-    TOOLS,
-    CompiledFirewall,
-    CompiledRule,
-)
-from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import MAIN_FILE, UNREADABLE, ConfigFile
-from multicast_harness._internal.ingest.configs.linux.firewalld_names import DEFAULT_ZONE
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import Problem
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.evidence import HostRules
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.site.ceph import CephConfig
-from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.firewall import IP_TOOLS, Table
-from multicast_harness._internal.site.hosts import VirtualAddress
-from multicast_harness._internal.site.names import match_device_name, source_device
+from ..assumptions import Assumption, AssumptionCode
+from ..facts.traffic import VrrpInUse
+from ..site.ceph import CephConfig
+from ..site.devices import Device
+from ..site.firewall import IP_TOOLS, Table
+from ..site.hosts import VirtualAddress
+from ..site.names import match_device_name, source_device
+from .bundles import InputFileError, Inputs, Member
+from .bundles.service_files import all_files, firewalld_item, is_ceph_file
+from .configs.linux.ceph import parse_ceph
+from .configs.linux.compiled_rules import FILTER_TABLE, TOOLS, CompiledFirewall, CompiledRule
+from .configs.linux.firewalld import compile_firewalld
+from .configs.linux.firewalld_files import MAIN_FILE, UNREADABLE, ConfigFile
+from .configs.linux.firewalld_names import DEFAULT_ZONE
+from .configs.linux.proxmox.files import Problem
+from .configs.linux.running_state import RUNNING_STATE
+from .configs.read import Configuration
+from .draft.evidence import HostRules
+from .draft.firewall.rule_texts import listing_of
+from .draft.progress import quote
+from .outputs.base.parsed_output import ParsedOutput
 
 _ZONES_CHAIN = "INPUT_ZONES"
 """The chain by which the rules of firewalld are recognised."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.switch_state import SystemMtu
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.site.devices import STANDARD_MTU
+from ..assumptions import Assumption, AssumptionCode
+from ..facts import Fact
+from ..facts.switch_state import SystemMtu
+from ..site.devices import STANDARD_MTU
+from .configs.read import Configuration
+from .file_parser import InputFile
 
 
 def reported_mtus(facts: Iterable[Fact]) -> dict[str, int]:

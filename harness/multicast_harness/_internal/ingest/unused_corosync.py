@@ -5,23 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.diagnosis.traffic import find_traffic
-from multicast_harness._internal.facts import ClusterSeen, Fact
-from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.hosts import (
-    CorosyncUnreachable,
-    KnetLink,
-    ServiceState,
-)
-from multicast_harness._internal.facts.logs import LogEvent, NodeLog
-from multicast_harness._internal.facts.pacemaker import PacemakerProblem
-from multicast_harness._internal.facts.traffic import (
-    ClusterLayout,
-    CorosyncVersion,
-)
-from multicast_harness._internal.ingest.bundles import Inputs
-from multicast_harness._internal.ingest.host_inputs import CLUSTER_FILES
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
+from ..diagnosis.traffic import find_traffic
+from ..facts import ClusterSeen, Fact
+from ..facts.canonical import parse_ip_address
+from ..facts.hosts import CorosyncUnreachable, KnetLink, ServiceState
+from ..facts.logs import LogEvent, NodeLog
+from ..facts.pacemaker import PacemakerProblem
+from ..facts.traffic import ClusterLayout, CorosyncVersion
+from .bundles import Inputs
+from .host_inputs import CLUSTER_FILES
+from .outputs.base.parsed_output import ParsedOutput
 
 UNUSED = "corosync is installed but no cluster is configured, so corosync's state was not evaluated"
 _COMMAND = re.compile(r"corosync|pcs |crm|cat /etc/corosync/")

@@ -10,25 +10,25 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.netns.network import device_limits
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.limit_locations import problem
-from multicast_harness._internal.errors import ArgumentError, Problem, ScenarioError
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft import network
-from multicast_harness._internal.ingest.draft.measured_profiles import MeasuredSwitch, with_measured_profiles
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.redaction import redact_draft
-from multicast_harness._internal.ingest.draft.reimport.yaml_edit import paths_at
-from multicast_harness._internal.ingest.draft.repair import fit_to_scenario, locate, remove_invalid_values
-from multicast_harness._internal.ingest.draft.text import scenario_text
-from multicast_harness._internal.ingest.ha_status import read_ha_status
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.site_options import NO_FENCING
-from multicast_harness._internal.testing.trial import fencing_section
+from ..assumptions import Assumption, AssumptionCode
+from ..engine.netns.network import device_limits
+from ..engine.runner import backends
+from ..engine.runner.limit_locations import problem
+from ..errors import ArgumentError, Problem, ScenarioError
+from ..plan.build import build_all
+from ..scenario.source import Data
+from ..site_options import NO_FENCING
+from ..testing.trial import fencing_section
+from .configs.read import Configuration
+from .draft import network
+from .draft.measured_profiles import MeasuredSwitch, with_measured_profiles
+from .draft.model import Draft
+from .draft.redaction import redact_draft
+from .draft.reimport.yaml_edit import paths_at
+from .draft.repair import fit_to_scenario, locate, remove_invalid_values
+from .draft.text import scenario_text
+from .ha_status import read_ha_status
+from .load import Site
 
 _SPEEDS = (100, 50, 30, 20, 10, 5, 2, 1)
 _MAX_ROUNDS = 30

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.types.actions import ActionKind
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.site.tree_settings import ASSUMED
+from ..assumptions import Assumption, AssumptionCode
+from ..scenario.loader import LoadedVariant
+from ..site.tree_settings import ASSUMED
+from .resolve.device_names import chassis_of
+from .types.actions import ActionKind
+from .types.model import Plan
 
 
 def assumed_delays(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:

@@ -11,61 +11,43 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.checks.expectations import Expectations
-from multicast_harness._internal.plan.plan_warnings import warnings_of
-from multicast_harness._internal.plan.real_switch import with_required_switches
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names, read_names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.stand_ins import with_assumptions
-from multicast_harness._internal.plan.steps.bond_actions import with_arp_monitors
-from multicast_harness._internal.plan.steps.late_start import (
-    check_late,
-    disconnect_late_devices,
-    starting_steps,
-    without_late_members,
-)
-from multicast_harness._internal.plan.steps.timeline import Timeline
-from multicast_harness._internal.plan.topology.bonds import describe_for_labs
-from multicast_harness._internal.plan.topology.direct_cables import with_direct_cables, with_shared_carriers
-from multicast_harness._internal.plan.topology.ipv6 import has_ipv6, with_ipv6
-from multicast_harness._internal.plan.topology.native_trees import plan_native_trees
-from multicast_harness._internal.plan.topology.network import PlannedNetwork, plan_network, uses_port_model
-from multicast_harness._internal.plan.topology.shared_rates import with_shared_rates
-from multicast_harness._internal.plan.topology.vxlans import (
-    check_steps,
-    memberships,
-    plan_vxlans,
-    with_vxlan_titles,
-    with_vxlans,
-)
-from multicast_harness._internal.plan.types.model import Action, Plan
-from multicast_harness._internal.plan.types.outages import find_cluster_stops
-from multicast_harness._internal.plan.workloads.connections import plan_connections
-from multicast_harness._internal.plan.workloads.images import plan_images
-from multicast_harness._internal.plan.workloads.programs import plan_programs
-from multicast_harness._internal.plan.workloads.shared_sockets import check_ports
-from multicast_harness._internal.plan.workloads.tool_runs import ended_by_s, finish_tools, plan_tools
-from multicast_harness._internal.plan.workloads.traffic import (
-    NO_END_S,
-    Streams,
-    bulk_times,
-    finish,
-    plan_marks,
-    plan_streams,
-)
-from multicast_harness._internal.scenario.loader import LoadedVariant, examine
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..errors import ScenarioError
+from ..scenario.loader import LoadedVariant, examine
+from ..scenario.source.duration import text as seconds
+from .checks.expectations import Expectations
+from .plan_warnings import warnings_of
+from .real_switch import with_required_switches
+from .resolve.names import ErrorCollector, Names, read_names
+from .resolve.times import TimeResolver
+from .stand_ins import with_assumptions
+from .steps.bond_actions import with_arp_monitors
+from .steps.late_start import check_late, disconnect_late_devices, starting_steps, without_late_members
+from .steps.timeline import Timeline
+from .topology.bonds import describe_for_labs
+from .topology.direct_cables import with_direct_cables, with_shared_carriers
+from .topology.ipv6 import has_ipv6, with_ipv6
+from .topology.native_trees import plan_native_trees
+from .topology.network import PlannedNetwork, plan_network, uses_port_model
+from .topology.shared_rates import with_shared_rates
+from .topology.vxlans import check_steps, memberships, plan_vxlans, with_vxlan_titles, with_vxlans
+from .types.model import Action, Plan
+from .types.outages import find_cluster_stops
+from .workloads.connections import plan_connections
+from .workloads.images import plan_images
+from .workloads.programs import plan_programs
+from .workloads.shared_sockets import check_ports
+from .workloads.tool_runs import ended_by_s, finish_tools, plan_tools
+from .workloads.traffic import NO_END_S, Streams, bulk_times, finish, plan_marks, plan_streams
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.reconfiguration.states import PlannedStates
-    from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
-    from multicast_harness._internal.plan.types.connections import PlanConnections
-    from multicast_harness._internal.plan.types.expected import Expectation
-    from multicast_harness._internal.plan.types.images import PlanImage
-    from multicast_harness._internal.plan.types.native_tree import NativeTree
-    from multicast_harness._internal.plan.types.overlays import PlanVxlan
-    from multicast_harness._internal.plan.types.programs import PlanProgram
+    from .reconfiguration.states import PlannedStates
+    from .reconfiguration.union import NetworkUnion
+    from .types.connections import PlanConnections
+    from .types.expected import Expectation
+    from .types.images import PlanImage
+    from .types.native_tree import NativeTree
+    from .types.overlays import PlanVxlan
+    from .types.programs import PlanProgram
 
 MIN_MARGIN_S = 1.0
 """The minimum time, in seconds, that a run continues after the latest time mentioned in the scenario."""
@@ -287,7 +269,7 @@ def _with_link_loads(
     """Add the bulk flows, and the rates and carriers that links share. Raises ScenarioError."""
     plan = with_shared_rates(plan)
     if bulk:
-        from multicast_harness._internal.plan.workloads.bulk import with_bulk  # noqa: PLC0415  most scenarios have no bulk flows
+        from .workloads.bulk import with_bulk  # noqa: PLC0415  most scenarios have no bulk flows
 
         plan = with_bulk(plan, variant, bulk, names, mistakes)
         mistakes.raise_all()
@@ -299,7 +281,7 @@ def _with_assumptions_and_warnings(
 ) -> Plan:
     union, network, timeline = steps.union, steps.network, steps.timeline
     if union is not None:
-        from multicast_harness._internal.plan.reconfiguration.findings import with_findings  # noqa: PLC0415  most scenarios have no configure steps
+        from .reconfiguration.findings import with_findings  # noqa: PLC0415  most scenarios have no configure steps
 
         return with_findings(plan, union, mistakes.assumptions, timeline.warnings)
     plan = with_assumptions(plan, variant, names, mistakes.assumptions)
@@ -319,13 +301,13 @@ def build_network(variant: LoadedVariant) -> PlannedNetwork:
 def _plan_states(variant: LoadedVariant, origin: LoadedVariant, *, ipv6: bool) -> PlannedStates | None:
     if not variant.scenario.has_configure_steps:
         return None
-    from multicast_harness._internal.plan.reconfiguration.states import plan_states  # noqa: PLC0415  most scenarios have no configure steps
+    from .reconfiguration.states import plan_states  # noqa: PLC0415  most scenarios have no configure steps
 
     return plan_states(variant, origin, ipv6=ipv6)
 
 
 def _merge_states(states: PlannedStates, at_start: PlannedNetwork) -> NetworkUnion:
-    from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion  # noqa: PLC0415  most scenarios have no configure steps
+    from .reconfiguration.union import NetworkUnion  # noqa: PLC0415  most scenarios have no configure steps
 
     return NetworkUnion(replace(states.initial, network=at_start), states.transitions)
 
@@ -337,7 +319,7 @@ def _plan_devices(
     names = read_names(scenario.network, mistakes)
     model = None
     if uses_port_model(scenario.network) or scenario.has_configure_steps:
-        from multicast_harness._internal.plan.topology.port_model import build_port_model  # noqa: PLC0415  most files have no named ports
+        from .topology.port_model import build_port_model  # noqa: PLC0415  most files have no named ports
 
         model = build_port_model(variant, names, mistakes, origin)
         names = model.names

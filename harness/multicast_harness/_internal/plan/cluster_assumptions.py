@@ -9,23 +9,23 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import permutations
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import ActionKind, Plan
-from multicast_harness._internal.plan.types.outages import find_pauses
-from multicast_harness._internal.plan.types.partitions import Partition
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.cluster_config.audit import audit
-from multicast_harness._internal.scenario.cluster_config.cmap import literal_address
-from multicast_harness._internal.scenario.cluster_config.gaps import SECOND_LINK, Audit, Gap, quote
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.cluster_options import KnetKeys
-from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
-from multicast_harness._internal.scenario.source import FilePosition, Mapping, Node, Scalar
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site.corosync_keys import ONLY_KNET
+from ..assumptions import Assumption, AssumptionCode, AssumptionKind
+from ..scenario.cluster_config.audit import audit
+from ..scenario.cluster_config.cmap import literal_address
+from ..scenario.cluster_config.gaps import SECOND_LINK, Audit, Gap, quote
+from ..scenario.loader import LoadedVariant
+from ..scenario.sections.cluster_options import KnetKeys
+from ..scenario.sections.tools import CorosyncSettings, CorosyncUse
+from ..scenario.source import FilePosition, Mapping, Node, Scalar
+from ..site.cluster import Transport
+from ..site.corosync_keys import ONLY_KNET
+from .resolve.names import Loc
+from .types.conditional import AssumptionCondition, ConditionalAssumption
+from .types.implementations import Made
+from .types.model import ActionKind, Plan
+from .types.outages import find_pauses
+from .types.partitions import Partition
+from .workloads.corosync import PlanCorosync
 
 _DEFAULT_KNET = "no transport is set, so knet is assumed, as in corosync 3 (corosync 2 would use multicast)"
 _DEFAULT_UDP = (

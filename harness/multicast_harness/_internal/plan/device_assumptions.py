@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.quorum_rules import device_config, device_users, find_block
+from .types.model import Plan
+from .types.tools import PlanTool
+from .workloads.corosync import PlanCorosync
+from .workloads.quorum_rules import device_config, device_users, find_block
 
 
 def device_doubts(plan: Plan, cluster: PlanTool) -> Iterator[str]:

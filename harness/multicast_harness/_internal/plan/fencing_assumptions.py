@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.settings.firewall import PlanWarning
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from ..assumptions import Assumption, AssumptionCode
+from ..scenario.loader import LoadedVariant
+from .settings.firewall import PlanWarning
+from .types.conditional import AssumptionCondition, ConditionalAssumption
+from .types.fencing import FencingKind
+from .types.model import ExpectCluster, Plan
+from .workloads.corosync import PlanCorosync
 
 DERIVED = "fencing is derived from documented timers; no fencing software runs, and fenced nodes keep running"
 _PROXMOX_STAND_IN = (

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import lru_cache
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.model import FirewallCommand, Plan
-from multicast_harness._internal.secrets import redact
+from ..assumptions import AssumptionCode
+from ..name_matching import format_names
+from ..secrets import redact
+from .types.conditional import AssumptionCondition, ConditionalAssumption
+from .types.model import FirewallCommand, Plan
 
 
 def unloadable_rules(plan: Plan) -> Iterator[ConditionalAssumption]:
@@ -37,7 +37,7 @@ def command_sequences(plan: Plan) -> Iterator[tuple[str, tuple[FirewallCommand, 
         if host.firewall:
             yield host.owner, host.firewall
     for name in plan.linux_hosts:
-        from multicast_harness._internal.plan.router_rules import command_histories, firewall_commands  # noqa: PLC0415  most plans have no commands
+        from .router_rules import command_histories, firewall_commands  # noqa: PLC0415  most plans have no commands
 
         for _, commands in command_histories(plan, name):
             yield name, firewall_commands(commands)
@@ -45,6 +45,6 @@ def command_sequences(plan: Plan) -> Iterator[tuple[str, tuple[FirewallCommand, 
 
 @lru_cache(maxsize=64)
 def _find_doubts(commands: tuple[FirewallCommand, ...], interfaces: frozenset[str]) -> tuple[str, ...]:
-    from multicast_harness._internal.net.protocols.firewall.loading import load_doubts  # noqa: PLC0415  most plans have no rules
+    from ..net.protocols.firewall.loading import load_doubts  # noqa: PLC0415  most plans have no rules
 
     return load_doubts(commands, interfaces)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
-from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanStream
+from ..net.protocols.fragments import packet_sizes
+from .types.model import ActionKind, Plan, PlanStream
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.image_sources import SourceKind
-from multicast_harness._internal.plan.types.model import Plan
+from ..assumptions import Assumption, AssumptionCode
+from ..image_sources import SourceKind
+from .types.model import Plan
 
 _RELEASED = frozenset({"buster", "bullseye", "bookworm", "trixie"})
 """The Debian releases whose updates keep the upstream versions. A suite such as ``stable`` moves instead."""

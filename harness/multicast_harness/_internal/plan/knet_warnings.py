@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.settings.firewall import PlanWarning
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.site.cluster import Transport
+from ..site.cluster import Transport
+from .resolve.reachability import adjacency_lists, breadth_first_search
+from .settings.firewall import PlanWarning
+from .types.model import Plan, PlanHost
+from .workloads.corosync import PlanCorosync
 
 _VLAN_TAG = 4
 """The number of bytes by which a frame may exceed the MTU of a port."""

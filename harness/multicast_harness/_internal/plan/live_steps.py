@@ -14,30 +14,21 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.errors import ExitCode, HarnessError, Problem, ScenarioError
-from multicast_harness._internal.name_matching import resolve_name
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.neighbour_assumptions import with_unplanned_steps
-from multicast_harness._internal.plan.topology.ipv6 import has_ipv6
-from multicast_harness._internal.plan.topology.links import Cable, host_cable, link_cable
-from multicast_harness._internal.plan.types.live_ports import address_only_interfaces
-from multicast_harness._internal.plan.types.model import End, Plan
-from multicast_harness._internal.scenario.fields import Moment
-from multicast_harness._internal.scenario.flow_style import flow
-from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
-from multicast_harness._internal.scenario.sections.timeline import ACTIONS
-from multicast_harness._internal.scenario.sections.tools import tool_of
-from multicast_harness._internal.scenario.source import (
-    Mapping,
-    Node,
-    Scalar,
-    Sequence,
-    closest,
-    parse,
-    put,
-    to_data,
-)
-from multicast_harness._internal.scenario.source.duration import MAX_DURATION_S
+from ..errors import ExitCode, HarnessError, Problem, ScenarioError
+from ..name_matching import resolve_name
+from ..scenario.fields import Moment
+from ..scenario.flow_style import flow
+from ..scenario.loader import LoadedVariant, revise_variant
+from ..scenario.sections.timeline import ACTIONS
+from ..scenario.sections.tools import tool_of
+from ..scenario.source import Mapping, Node, Scalar, Sequence, closest, parse, put, to_data
+from ..scenario.source.duration import MAX_DURATION_S
+from .build import build
+from .neighbour_assumptions import with_unplanned_steps
+from .topology.ipv6 import has_ipv6
+from .topology.links import Cable, host_cable, link_cable
+from .types.live_ports import address_only_interfaces
+from .types.model import End, Plan
 
 _SHORT = re.compile(r"\s*(?P<place>[^\s=:{}\[\]]+)\s*=(?P<value>.*)", re.DOTALL)
 _QUERIERS = frozenset({"querier", "mld_querier"})

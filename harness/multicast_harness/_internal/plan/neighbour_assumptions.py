@@ -9,13 +9,13 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.neighbours import has_unknown_behaviour, unicast_traffic
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.model import ActionKind, End, ImpairedEnd, Plan
+from ..assumptions import AssumptionCode
+from ..net.protocols.dialect import Dialect
+from .neighbours import has_unknown_behaviour, unicast_traffic
+from .types.conditional import AssumptionCondition, ConditionalAssumption
+from .types.devices import HostCommand
+from .types.impairment import FrameKind
+from .types.model import ActionKind, End, ImpairedEnd, Plan
 
 _PROBES_S = 2.0
 """The shortest loss that can make an entry fail, because it covers all three unicast probes (arp(7))."""

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import product
 
-from multicast_harness._internal.plan.topology.next_hops import NextHops
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost
+from .topology.next_hops import NextHops
+from .types.conditional import AssumptionCondition
+from .types.implementations import Made
+from .types.model import Cast, Plan, PlanHost
 
 MAX_LEARNED_ENTRIES = 256
 """The number of neighbour entries that one lab may learn, which is enough for a mesh of 16 nodes.
@@ -50,7 +50,7 @@ def has_unknown_behaviour(plan: Plan) -> bool:
     firewalls = {host.firewall for host in plan.hosts if any(rule.tool == "nft" for rule in host.firewall)}
     if not firewalls:
         return False
-    from multicast_harness._internal.net.protocols.firewall.loading import filters_link_layer  # noqa: PLC0415  most hosts have no rules
+    from ..net.protocols.firewall.loading import filters_link_layer  # noqa: PLC0415  most hosts have no rules
 
     return any(map(filters_link_layer, firewalls))
 

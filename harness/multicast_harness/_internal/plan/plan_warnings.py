@@ -12,32 +12,25 @@ from itertools import product
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, domain_name
-from multicast_harness._internal.plan.resolve.names import Loc, Names
-from multicast_harness._internal.plan.settings.firewall import PlanWarning
-from multicast_harness._internal.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
-from multicast_harness._internal.plan.topology.vlans import settings_of
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch
-from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.profiles import DataPlane, renamed
-from multicast_harness._internal.scenario.sections.expectations import (
-    Deliver,
-    Load,
-    Loss,
-    LossResult,
-    Reports,
-    Window,
-)
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.sections.queriers import QuerierTimes
-from multicast_harness._internal.scenario.sections.switches import SnoopingSettings, SwitchSettings
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.scenario.sections.traffic import version_of
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..net.protocols.dialect import Dialect
+from ..scenario.loader import LoadedVariant
+from ..scenario.model import Scenario
+from ..scenario.profiles import DataPlane, renamed
+from ..scenario.sections.expectations import Deliver, Load, Loss, LossResult, Reports, Window
+from ..scenario.sections.network import Network
+from ..scenario.sections.queriers import QuerierTimes
+from ..scenario.sections.switches import SnoopingSettings, SwitchSettings
+from ..scenario.sections.tools import CorosyncUse
+from ..scenario.sections.traffic import version_of
+from ..scenario.source.duration import text as seconds
+from .resolve.device_names import chassis_of, domain_name
+from .resolve.names import Loc, Names
+from .settings.firewall import PlanWarning
+from .settings.mld import SHARED_SETTINGS_PLATFORMS
+from .topology.vlans import settings_of
+from .types.implementations import Made
+from .types.model import ActionKind, Plan, PlanSwitch
+from .workloads.shared_sockets import find_socket_sharing_streams
 
 LONG_S = 120.0
 """The lab run time, in real seconds, at which a scenario without a ``speed`` setting gets a warning about its
@@ -73,8 +66,8 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
     yield from _expectations(variant)
     yield from _clusters(scenario)
     if any(tool.program == "corosync" for tool in plan.tools):
-        from multicast_harness._internal.plan.fencing_assumptions import find_timeout_conflicts  # noqa: PLC0415
-        from multicast_harness._internal.plan.knet_warnings import find_narrow_paths  # noqa: PLC0415  most scenarios have no cluster
+        from .fencing_assumptions import find_timeout_conflicts  # noqa: PLC0415
+        from .knet_warnings import find_narrow_paths  # noqa: PLC0415  most scenarios have no cluster
 
         yield from find_narrow_paths(plan)
         yield from find_timeout_conflicts(plan)
@@ -86,7 +79,7 @@ def _clusters(scenario: Scenario) -> Iterator[PlanWarning]:
     """Warn about likely errors in a corosync configuration that corosync itself accepts silently."""
     for name, written in scenario.traffic.items():
         if isinstance(written, CorosyncUse) and written.config is not None:
-            from multicast_harness._internal.scenario.cluster_config.read import read  # noqa: PLC0415  most scenarios have none
+            from ..scenario.cluster_config.read import read  # noqa: PLC0415  most scenarios have none
 
             for remark in read(written.config, Path("config")).remarks:
                 yield (

@@ -5,20 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import ArgumentError, Problem, ScenarioError
-from multicast_harness._internal.plan.types.model import (
-    ActionKind,
-    End,
-    ExpectTables,
-    PeerKind,
-    Plan,
-    PlanSwitch,
-    Port,
-)
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import DataPlane
-from multicast_harness._internal.scenario.sections.switches import Switch
+from ..assumptions import Assumption, AssumptionCode
+from ..errors import ArgumentError, Problem, ScenarioError
+from ..scenario.loader import LoadedVariant
+from ..scenario.profiles import DataPlane
+from ..scenario.sections.switches import Switch
+from .types.model import ActionKind, End, ExpectTables, PeerKind, Plan, PlanSwitch, Port
 
 _NOT_SETTINGS = frozenset({"real", "profile", "emulated", "count", "lines"})
 _LINK_CHANGES = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})

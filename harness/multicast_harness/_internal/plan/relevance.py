@@ -2,15 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.types.model import (
-    Cast,
-    ExpectProgram,
-    ExpectQueries,
-    ExpectTables,
-    Plan,
-)
-from multicast_harness._internal.plan.types.tools import PlanTool
+from ..assumptions import Assumption, AssumptionCode
+from .types.model import Cast, ExpectProgram, ExpectQueries, ExpectTables, Plan
+from .types.tools import PlanTool
 
 _MULTICAST_ONLY = frozenset(
     {
@@ -52,7 +46,7 @@ def _depends_on_multicast(plan: Plan) -> bool:
 
 
 def _uses_multicast(tool: PlanTool) -> bool:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from .workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     if not isinstance(tool, PlanCorosync) or tool.version == 6:
         return True

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.plan.resolve.names import Names
-from multicast_harness._internal.plan.topology.next_hops import Routes
-from multicast_harness._internal.plan.types.filtering import query_packet
-from multicast_harness._internal.plan.types.model import Plan, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.multicast_paths import find_ingress_interfaces, routed_streams
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from ..assumptions import Assumption, AssumptionCode
+from ..name_matching import format_names
+from ..net.protocols.firewall.packet import Direction
+from ..scenario.loader import LoadedVariant
+from .resolve.names import Names
+from .topology.next_hops import Routes
+from .types.filtering import query_packet
+from .types.model import Plan, PlanHost, PlanStream
+from .types.multicast_paths import find_ingress_interfaces, routed_streams
 
 _IPV4_AND_UDP_HEADERS = 28
 _LOOSE = 2
@@ -77,9 +77,9 @@ def _routing_differences(plan: Plan, stream: PlanStream, switch: str, mtu: int) 
 
 def _drops_queries(plan: Plan, host: PlanHost) -> bool:
     """Return whether a host's firewall drops the queries of another querier at any time."""
-    from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  most queriers have no rules
-    from multicast_harness._internal.net.protocols.firewall.outcomes import outcome  # noqa: PLC0415
-    from multicast_harness._internal.plan.router_rules import command_histories, firewall_commands  # noqa: PLC0415
+    from ..net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  most queriers have no rules
+    from ..net.protocols.firewall.outcomes import outcome  # noqa: PLC0415
+    from .router_rules import command_histories, firewall_commands  # noqa: PLC0415
 
     queries = [query_packet(querier.config.address) for querier in host.querier.values()]
     for _, commands in command_histories(plan, host.owner):

@@ -8,20 +8,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
-from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.outcomes import exact_verdict
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext
-from multicast_harness._internal.net.protocols.firewall.rules import (
+from ..net.protocols.firewall.loading import load_ruleset
+from ..net.protocols.firewall.outcomes import exact_verdict
+from ..net.protocols.firewall.packet import Direction, Packet
+from ..net.protocols.firewall.packet_state import FlowContext
+from ..net.protocols.firewall.rules import (
     MAX_RULES,
     FirewallVerdict,
     Ruleset,
     TooManyRulesError,
     UnsupportedRuleError,
 )
-from multicast_harness._internal.plan.types.devices import FirewallCommand, HostCommand
-from multicast_harness._internal.plan.types.model import ActionKind, Plan
-from multicast_harness._internal.site.linux_commands import firewall_call, is_legacy
+from ..site.linux_commands import firewall_call, is_legacy
+from .types.devices import FirewallCommand, HostCommand
+from .types.model import ActionKind, Plan
 
 
 def firewall_commands(commands: Sequence[HostCommand]) -> tuple[FirewallCommand, ...]:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
-from multicast_harness._internal.plan.types.model import ActionKind, Cast, ExpectProgram, Plan, PlanStream
-from multicast_harness._internal.plan.types.programs import ProgramCheck
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from ..assumptions import Assumption, AssumptionCode
+from ..name_matching import format_names
+from ..net.protocols.host_config import MAX_SOURCES_PER_SOCKET
+from ..scenario.loader import LoadedVariant
+from .types.model import ActionKind, Cast, ExpectProgram, Plan, PlanStream
+from .types.programs import ProgramCheck
 
 
 def shared_memberships(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:

@@ -8,23 +8,23 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.firewall_assumptions import unloadable_rules
-from multicast_harness._internal.plan.image_tags import tag_assumptions
-from multicast_harness._internal.plan.neighbour_assumptions import neighbour_assumptions
-from multicast_harness._internal.plan.resolve.names import Names
-from multicast_harness._internal.plan.router_assumptions import loose_reverse_paths, router_assumptions
-from multicast_harness._internal.plan.socket_assumptions import raised_source_limits, shared_memberships
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import End, ExpectCluster, ExpectFound, ExpectReport, Plan
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.vendor_defaults import unverified_defaults
-from multicast_harness._internal.plan.vxlan_assumptions import default_vxlan_ports
-from multicast_harness._internal.plan.workloads.images import image_assumptions
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.bonds import BondMode
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse, DiscoveryUse
+from ..assumptions import Assumption, AssumptionCode
+from ..scenario.loader import LoadedVariant
+from ..scenario.sections.bonds import BondMode
+from ..scenario.sections.tools import CorosyncUse, DiscoveryUse
+from .firewall_assumptions import unloadable_rules
+from .image_tags import tag_assumptions
+from .neighbour_assumptions import neighbour_assumptions
+from .resolve.names import Names
+from .router_assumptions import loose_reverse_paths, router_assumptions
+from .socket_assumptions import raised_source_limits, shared_memberships
+from .types.conditional import AssumptionCondition, ConditionalAssumption
+from .types.implementations import Made
+from .types.model import End, ExpectCluster, ExpectFound, ExpectReport, Plan
+from .types.tools import PlanTool
+from .vendor_defaults import unverified_defaults
+from .vxlan_assumptions import default_vxlan_ports
+from .workloads.images import image_assumptions
 
 _VRRP_PORT = "the port is ignored, because VRRP (IP protocol 112) has no ports"
 _DISCOVERY = (
@@ -105,8 +105,8 @@ def _traffic(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption | Condit
                 assumption=assumption, condition=AssumptionCondition.PREDICTED, subjects=(name,)
             )
         if isinstance(written, CorosyncUse):
-            from multicast_harness._internal.plan.cluster_assumptions import cluster_assumptions  # noqa: PLC0415  rarely needed
-            from multicast_harness._internal.plan.fencing_assumptions import fencing_assumptions  # noqa: PLC0415  rarely needed
+            from .cluster_assumptions import cluster_assumptions  # noqa: PLC0415  rarely needed
+            from .fencing_assumptions import fencing_assumptions  # noqa: PLC0415  rarely needed
 
             yield from cluster_assumptions(variant, plan, name)
             yield from _quorum_device(variant, plan, tools[name])
@@ -120,7 +120,7 @@ def _may_filter_ports(plan: Plan) -> bool:
 def _quorum_device(
     variant: LoadedVariant, plan: Plan, tool: PlanTool
 ) -> Iterator[Assumption | ConditionalAssumption]:
-    from multicast_harness._internal.plan.device_assumptions import device_doubts  # noqa: PLC0415  rarely needed
+    from .device_assumptions import device_doubts  # noqa: PLC0415  rarely needed
 
     where = variant.where(("traffic", tool.name), key=True)
     for reason in device_doubts(plan, tool):

@@ -10,18 +10,18 @@ from functools import lru_cache
 
 from pydantic import BaseModel
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.assumed_delays import assumed_delays
-from multicast_harness._internal.plan.resolve.names import Names
-from multicast_harness._internal.plan.settings.mld import SHARED_SETTINGS_PLATFORMS
-from multicast_harness._internal.plan.topology.vlans import settings_of
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.model import Plan, PlanSwitch
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import Profile, load
-from multicast_harness._internal.scenario.profiles.alternatives import format_value
-from multicast_harness._internal.scenario.sections.switches import Switch
+from ..assumptions import Assumption, AssumptionCode
+from ..net.protocols.dialect import Dialect
+from ..scenario.loader import LoadedVariant
+from ..scenario.profiles import Profile, load
+from ..scenario.profiles.alternatives import format_value
+from ..scenario.sections.switches import Switch
+from .assumed_delays import assumed_delays
+from .resolve.names import Names
+from .settings.mld import SHARED_SETTINGS_PLATFORMS
+from .topology.vlans import settings_of
+from .types.conditional import AssumptionCondition, ConditionalAssumption
+from .types.model import Plan, PlanSwitch
 
 _TOPICS = {
     "the default state of snooping": ("snooping", "mld_snooping"),

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.firewall.conditions import Condition, Field, simple_conditions
-from multicast_harness._internal.plan.firewall_assumptions import command_sequences
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.overlays import PORT
-from multicast_harness._internal.scenario.loader import LoadedVariant
+from ..assumptions import Assumption, AssumptionCode
+from ..net.protocols.firewall.conditions import Condition, Field, simple_conditions
+from ..scenario.loader import LoadedVariant
+from .firewall_assumptions import command_sequences
+from .types.model import Plan
+from .types.overlays import PORT
 
 _LINUX_PORT = 8472
 _REASON = (
@@ -48,8 +48,8 @@ def _filter_conditions(plan: Plan) -> Iterator[Condition]:
             for entry in partition.rules:
                 yield from entry.conditions
     for host, commands in command_sequences(plan):
-        from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  most plans have no rules
-        from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS  # noqa: PLC0415
+        from ..net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  most plans have no rules
+        from ..net.protocols.firewall.rules import IP_HOOKS  # noqa: PLC0415
 
         ruleset, _ = load_ruleset(commands)
         for interface in plan.interfaces_of(host):

@@ -2,6 +2,6 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.probes.ssmping import main_asmping as main
+from .ssmping import main_asmping as main
 
 __all__ = ["main"]

@@ -20,23 +20,18 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NoReturn
 
-from multicast_harness._internal.diagnosis import Cause, diagnose
-from multicast_harness._internal.diagnosis.listener_facts import facts_from_summary
-from multicast_harness._internal.errors import ExitCode, HarnessError
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening import data, formatting
-from multicast_harness._internal.net.protocols.listening.events import Event
-from multicast_harness._internal.net.protocols.listening.listener import ALL_PROTOCOLS, Listener
-from multicast_harness._internal.net.protocols.listening.summary import Summary
-from multicast_harness._internal.net.sockets.interfaces import Interface, interfaces
-from multicast_harness._internal.net.sockets.platform import require_linux
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.probes.listening import (
-    CaptureFile,
-    ListenOptions,
-    LiveInterface,
-    Source,
-)
+from ..diagnosis import Cause, diagnose
+from ..diagnosis.listener_facts import facts_from_summary
+from ..errors import ExitCode, HarnessError
+from ..net.protocols.dialect import Dialect
+from ..net.protocols.listening import data, formatting
+from ..net.protocols.listening.events import Event
+from ..net.protocols.listening.listener import ALL_PROTOCOLS, Listener
+from ..net.protocols.listening.summary import Summary
+from ..net.sockets.interfaces import Interface, interfaces
+from ..net.sockets.platform import require_linux
+from ..net.wire.membership import Address
+from .listening import CaptureFile, ListenOptions, LiveInterface, Source
 
 DEFAULT_DURATION_S = 130.0
 """The default listening time, slightly longer than the query interval of 125 s (RFC 9776 section 8.2)."""

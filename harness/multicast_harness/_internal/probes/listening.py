@@ -15,19 +15,19 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
-from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
-from multicast_harness._internal.net.protocols.listening import formatting
-from multicast_harness._internal.net.protocols.listening.events import Event
-from multicast_harness._internal.net.protocols.listening.listener import Listener
-from multicast_harness._internal.net.protocols.listening.summary import OmittedFrames, Summary
-from multicast_harness._internal.net.sockets.interfaces import Interface, upper_interfaces
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.net.sockets.memberships import memberships
-from multicast_harness._internal.net.sockets.sniffer import Sniffer
-from multicast_harness._internal.net.wire import pcap
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.streams import ProgressLine
+from ..errors import ExitCode, HarnessError, HostError
+from ..net.protocols.listening import formatting
+from ..net.protocols.listening.events import Event
+from ..net.protocols.listening.listener import Listener
+from ..net.protocols.listening.summary import OmittedFrames, Summary
+from ..net.sockets.interfaces import Interface, upper_interfaces
+from ..net.sockets.loop import Alarm, Loop
+from ..net.sockets.memberships import memberships
+from ..net.sockets.sniffer import Sniffer
+from ..net.wire import pcap
+from ..net.wire.malformed import Malformed
+from ..net.wire.membership import Address
+from ..streams import ProgressLine
 
 _MEMBERSHIP_REFRESH_S = 5.0
 _PCAPNG = b"\x0a\x0d\x0d\x0a"

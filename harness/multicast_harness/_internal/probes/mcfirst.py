@@ -5,16 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst, McFirstConfig
-from multicast_harness._internal.net.protocols.probes.program import AnswerReceived, Event
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.probes.ssmping_arguments import (
-    MCFIRST,
-    Arguments,
-    resolve_group,
-    resolve_host_and_group,
-)
-from multicast_harness._internal.probes.ssmping_output import ToolOutput, run_tool
+from ..net.protocols.probes.mcfirst import McFirst, McFirstConfig
+from ..net.protocols.probes.program import AnswerReceived, Event
+from ..net.wire.membership import Address
+from .ssmping_arguments import MCFIRST, Arguments, resolve_group, resolve_host_and_group
+from .ssmping_output import ToolOutput, run_tool
 
 _MAX_SENDERS = 256
 

@@ -16,7 +16,7 @@ from enum import Enum
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NoReturn, TypeVar
 
-from multicast_harness._internal.net.protocols.probes.omping_config import (
+from ..net.protocols.probes.omping_config import (
     DEFAULT_HOPS,
     DEFAULT_PERIOD_S,
     DEFAULT_PORT,
@@ -25,9 +25,9 @@ from multicast_harness._internal.net.protocols.probes.omping_config import (
     Peer,
     TransportMethod,
 )
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.local_addresses import OwnAddress
-from multicast_harness._internal.net.wire.membership import Address
+from ..net.sockets.groups import InterfaceSelector
+from ..net.sockets.local_addresses import OwnAddress
+from ..net.wire.membership import Address
 
 _HELP = """Test unicast and multicast connectivity between hosts. Run it on every host with the same
 list of addresses.

@@ -7,19 +7,13 @@ from __future__ import annotations
 
 from typing import Any
 
-from multicast_harness._internal.diagnosis import conclusion
-from multicast_harness._internal.diagnosis.tally import SequenceTracker
-from multicast_harness._internal.facts import PeerSilent, ProbeFigures
-from multicast_harness._internal.net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
-from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerReceived,
-    Cast,
-    Event,
-    PeerStatistics,
-    RequestSent,
-)
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.probes.json_statistics import as_json
+from ..diagnosis import conclusion
+from ..diagnosis.tally import SequenceTracker
+from ..facts import PeerSilent, ProbeFigures
+from ..net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
+from ..net.protocols.probes.program import AnswerReceived, Cast, Event, PeerStatistics, RequestSent
+from ..net.wire.membership import Address
+from .json_statistics import as_json
 
 _IN_FLIGHT_S = 0.5
 """The time, in seconds, for which the reply to an omping query may still be in flight when the run ends."""

@@ -16,10 +16,10 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
-from multicast_harness._internal.net.protocols.probes.program import Program
-from multicast_harness._internal.net.sockets.driver import Driver, Listener
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.loop import Loop
+from ..net.protocols.probes.program import Program
+from ..net.sockets.driver import Driver, Listener
+from ..net.sockets.groups import InterfaceSelector
+from ..net.sockets.loop import Loop
 
 _INTERRUPTS_THAT_KILL = 3
 _INTERRUPTS = (signal.SIGINT, signal.SIGTERM)

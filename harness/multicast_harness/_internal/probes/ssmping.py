@@ -9,12 +9,12 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 
-from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
-from multicast_harness._internal.net.protocols.probes.ssmping_config import DEFAULT_PORT
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.probes.json_statistics import as_json
-from multicast_harness._internal.probes.ssmping_arguments import (
+from ..net.protocols.probes.ssmping import SsmpingClient, SsmpingConfig
+from ..net.protocols.probes.ssmping_config import DEFAULT_PORT
+from ..net.sockets.groups import InterfaceSelector
+from ..net.wire.membership import Address
+from .json_statistics import as_json
+from .ssmping_arguments import (
     ASMPING,
     SSMPING,
     Arguments,
@@ -23,7 +23,7 @@ from multicast_harness._internal.probes.ssmping_arguments import (
     resolve_host_and_group,
     source_address,
 )
-from multicast_harness._internal.probes.ssmping_output import ToolOutput, report_os_error, run_tool
+from .ssmping_output import ToolOutput, report_os_error, run_tool
 
 _PID_BITS = 0xFFFFFFFF
 

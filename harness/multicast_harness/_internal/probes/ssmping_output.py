@@ -14,23 +14,12 @@ import sys
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from multicast_harness._internal.net.protocols.probes.kernel_errors import socket_error_lines
-from multicast_harness._internal.net.protocols.probes.program import (
-    Event,
-    OutputLine,
-    PeerStatistics,
-    Program,
-)
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.platform import require_linux_for_tool
-from multicast_harness._internal.probes.runner import run, write
-from multicast_harness._internal.probes.ssmping_arguments import (
-    EXIT_ERROR,
-    Arguments,
-    CommandError,
-    CommandSyntax,
-    parse_arguments,
-)
+from ..net.protocols.probes.kernel_errors import socket_error_lines
+from ..net.protocols.probes.program import Event, OutputLine, PeerStatistics, Program
+from ..net.sockets.groups import InterfaceSelector
+from ..net.sockets.platform import require_linux_for_tool
+from .runner import run, write
+from .ssmping_arguments import EXIT_ERROR, Arguments, CommandError, CommandSyntax, parse_arguments
 
 
 def run_tool(form: CommandSyntax, words: Sequence[str] | None, do: Callable[[Arguments], int]) -> int:

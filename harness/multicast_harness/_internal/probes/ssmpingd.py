@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
-from multicast_harness._internal.net.sockets.driver import Driver
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.probes.runner import run_until_finished
-from multicast_harness._internal.probes.ssmping_arguments import SSMPINGD, Arguments
-from multicast_harness._internal.probes.ssmping_output import ToolOutput, report_os_error, run_tool
+from ..net.protocols.probes.ssmping import SsmpingServer, SsmpingServerConfig
+from ..net.sockets.driver import Driver
+from ..net.sockets.groups import InterfaceSelector
+from ..net.sockets.loop import Loop
+from .runner import run_until_finished
+from .ssmping_arguments import SSMPINGD, Arguments
+from .ssmping_output import ToolOutput, report_os_error, run_tool
 
 _VERSIONS = (4, 6)
 

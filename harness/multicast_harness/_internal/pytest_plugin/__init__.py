@@ -15,24 +15,15 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY as PART_KEY
-from multicast_harness._internal.pytest_plugin.shared import (
-    ASSUMPTIONS,
-    FIXTURE,
-    RUNNER_KEY,
-    SEARCH_FIXTURE,
-    SKIP_REASON,
-    START_KEY,
-    TOLD_KEY,
-    tell,
-)
-from multicast_harness._internal.pytest_plugin.summary import print_summary
-from multicast_harness._internal.scenario.file_names import SUFFIX as SUFFIX
-from multicast_harness._internal.scenario.file_names import SUFFIXES
+from ..scenario.file_names import SUFFIX as SUFFIX
+from ..scenario.file_names import SUFFIXES
+from .shard_key import PART_KEY as PART_KEY
+from .shared import ASSUMPTIONS, FIXTURE, RUNNER_KEY, SEARCH_FIXTURE, SKIP_REASON, START_KEY, TOLD_KEY, tell
+from .summary import print_summary
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.pytest_plugin.search_fixture import FaultSearch
-    from multicast_harness._internal.testing.fixture import Lab
+    from ..testing.fixture import Lab
+    from .search_fixture import FaultSearch
 
 MARKERS = (
     f"{FIXTURE}(scenario, backend, seeds, delays, shared, output_limit): the lab of the fixture",
@@ -176,22 +167,22 @@ def pytest_configure(config: pytest.Config) -> None:
     if ports := config.getoption("--harness-pcap"):
         _check_captures(ports, [*wanted, compare] if wanted and compare else wanted)
     if config.getoption("--harness-real-switch") is not None:
-        from multicast_harness._internal.pytest_plugin.real_switch import RealSwitchPlugin  # noqa: PLC0415  needed only with this option
+        from .real_switch import RealSwitchPlugin  # noqa: PLC0415  needed only with this option
 
         config.pluginmanager.register(RealSwitchPlugin(config), "harness-real-switch")
     if (shard := config.getoption("--harness-shard")) is not None:
-        from multicast_harness._internal.pytest_plugin.shard import ShardPlugin  # noqa: PLC0415  needed only with this option
+        from .shard import ShardPlugin  # noqa: PLC0415  needed only with this option
 
         config.pluginmanager.register(ShardPlugin(config, shard), "harness-shard")
     if (html := config.getoption("--harness-html")) is not None:
-        from multicast_harness._internal.pytest_plugin.html import HtmlReportPlugin  # noqa: PLC0415  needed only with this option
+        from .html import HtmlReportPlugin  # noqa: PLC0415  needed only with this option
 
         config.pluginmanager.register(HtmlReportPlugin(config.invocation_params.dir / html), "harness-html")
 
 
 def _check_backends(wanted: list[str], compare: str | None) -> None:
     """Raise UsageError if a backend does not exist or two backends cannot be compared."""
-    from multicast_harness._internal.engine.runner import backends, session  # noqa: PLC0415  needed only with this option
+    from ..engine.runner import backends, session  # noqa: PLC0415  needed only with this option
 
     for name in wanted:
         if not backends.is_known(name):
@@ -214,8 +205,8 @@ def _check_backends(wanted: list[str], compare: str | None) -> None:
 
 def _check_captures(ports: list[str], wanted: list[str]) -> None:
     """Raise UsageError if a port is malformed, or if none of the selected backends builds a lab."""
-    from multicast_harness._internal.engine.runner import backends, captures  # noqa: PLC0415  needed only with this option
-    from multicast_harness._internal.errors import ArgumentError  # noqa: PLC0415
+    from ..engine.runner import backends, captures  # noqa: PLC0415  needed only with this option
+    from ..errors import ArgumentError  # noqa: PLC0415
 
     try:
         for port in ports:
@@ -233,12 +224,12 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
     """Return a collector for a file if it is a multicast-harness scenario file. Otherwise, return None."""
     if not file_path.name.endswith(SUFFIXES):
         return None
-    from multicast_harness._internal.scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
+    from ..scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
 
     if not is_scenario_file(file_path):
         parent.config.stash.setdefault(LEFT_OUT_KEY, {})[file_path] = None
         return None
-    from multicast_harness._internal.pytest_plugin.items import ScenarioFile  # noqa: PLC0415  needed only for scenario files
+    from .items import ScenarioFile  # noqa: PLC0415  needed only for scenario files
 
     collector: pytest.Collector = ScenarioFile.from_parent(parent, path=file_path)
     return collector
@@ -247,11 +238,11 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Col
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Repeat a test that uses one of the fixtures for each of its seeds, backends and saved schedules."""
     if FIXTURE in metafunc.fixturenames:
-        from multicast_harness._internal.pytest_plugin.lab_fixture import parametrize  # noqa: PLC0415  needed only for such tests
+        from .lab_fixture import parametrize  # noqa: PLC0415  needed only for such tests
 
         parametrize(metafunc)
     if SEARCH_FIXTURE in metafunc.fixturenames:
-        from multicast_harness._internal.pytest_plugin import search_fixture  # noqa: PLC0415  needed only for such tests
+        from . import search_fixture  # noqa: PLC0415  needed only for such tests
 
         search_fixture.parametrize(metafunc)
 
@@ -259,7 +250,7 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 @pytest.fixture
 def mcast_lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
     """Provide a lab in which the test can run programs. The ``mcast_lab`` marker selects the scenario."""
-    from multicast_harness._internal.pytest_plugin.lab_fixture import provide  # noqa: PLC0415  needed only for such tests
+    from .lab_fixture import provide  # noqa: PLC0415  needed only for such tests
 
     yield from provide(request)
 
@@ -267,7 +258,7 @@ def mcast_lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
 @pytest.fixture
 def mcast_search(request: pytest.FixtureRequest) -> Iterator[FaultSearch]:
     """Provide a function that searches for faults. The ``mcast_lab`` marker selects the scenario."""
-    from multicast_harness._internal.pytest_plugin.search_fixture import provide  # noqa: PLC0415  needed only for such tests
+    from .search_fixture import provide  # noqa: PLC0415  needed only for such tests
 
     yield from provide(request)
 
@@ -340,8 +331,8 @@ def pytest_terminal_summary(
     messages = list(config.stash.get(TOLD_KEY, {}))
     others = config.stash.get(LEFT_OUT_KEY, {})
     if others and (RUNNER_KEY in config.stash or exitstatus in _NOTHING_TO_RUN):
-        from multicast_harness._internal.engine.runner.paths import relative_path  # noqa: PLC0415  needed only for scenario files
-        from multicast_harness._internal.scenario.ownership import describe_skipped_files  # noqa: PLC0415  needed only for scenario files
+        from ..engine.runner.paths import relative_path  # noqa: PLC0415  needed only for scenario files
+        from ..scenario.ownership import describe_skipped_files  # noqa: PLC0415  needed only for scenario files
 
         here = config.invocation_params.dir
         messages.append(describe_skipped_files(relative_path(file, here) for file in others))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from multicast_harness._internal.errors import FOLDER_OPTION, HarnessError, HostError, WriteError
+from ..errors import FOLDER_OPTION, HarnessError, HostError, WriteError
 
 
 def may_skip(config: pytest.Config, error: HarnessError | None) -> bool:

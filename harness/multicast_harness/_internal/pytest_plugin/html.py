@@ -12,16 +12,16 @@ from pathlib import Path
 
 import pytest
 
-from multicast_harness._internal.changes.advice import declared_advice
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.pytest_plugin import lab_results
-from multicast_harness._internal.pytest_plugin.items import ScenarioItem
-from multicast_harness._internal.pytest_plugin.shared import FIXTURE
-from multicast_harness._internal.reporting.html import target
-from multicast_harness._internal.reporting.html.grid import result_of
-from multicast_harness._internal.reporting.html.report import Run, report
-from multicast_harness._internal.reporting.results import Result, load_test_result
+from ..changes.advice import declared_advice
+from ..engine.runner.outcome import Outcome
+from ..errors import HostError
+from ..reporting.html import target
+from ..reporting.html.grid import result_of
+from ..reporting.html.report import Run, report
+from ..reporting.results import Result, load_test_result
+from . import lab_results
+from .items import ScenarioItem
+from .shared import FIXTURE
 
 
 class HtmlReportPlugin:

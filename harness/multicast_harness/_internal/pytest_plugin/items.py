@@ -14,34 +14,28 @@ from typing import Any
 
 import pytest
 
-from multicast_harness._internal.analysis.comparison.model import Agreement
-from multicast_harness._internal.analysis.verdicts.judge import Status
-from multicast_harness._internal.api.inspecting import inspector_for
-from multicast_harness._internal.engine.batch.alternatives import with_alternatives
-from multicast_harness._internal.engine.batch.cache import Cache
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
-from multicast_harness._internal.engine.runner.session import RunRequest, order_backends
-from multicast_harness._internal.errors import (
-    ArgumentError,
-    ExitCode,
-    HarnessError,
-    LabError,
-    ScenarioError,
-)
-from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.pytest_plugin.host_errors import may_skip, with_pytest_remedy
-from multicast_harness._internal.pytest_plugin.runner import Runner
-from multicast_harness._internal.pytest_plugin.shared import REMARK, RETRIES, RUNNER_KEY, START_KEY
-from multicast_harness._internal.reporting.text import comparison, outcomes
-from multicast_harness._internal.reporting.text.assumptions import counted
-from multicast_harness._internal.scenario import source
-from multicast_harness._internal.terminal import terminal_width
+from ..analysis.comparison.model import Agreement
+from ..analysis.verdicts.judge import Status
+from ..api.inspecting import inspector_for
+from ..engine.batch.alternatives import with_alternatives
+from ..engine.batch.cache import Cache
+from ..engine.batch.coordinator import Batch
+from ..engine.runner import backends
+from ..engine.runner.captures import parse_port, resolve_ports
+from ..engine.runner.outcome import Outcome
+from ..engine.runner.paths import relative_path
+from ..engine.runner.sensitivity import alternatives_limit
+from ..engine.runner.session import RunRequest, order_backends
+from ..errors import ArgumentError, ExitCode, HarnessError, LabError, ScenarioError
+from ..plan.build import build_all
+from ..plan.types.model import Plan
+from ..reporting.text import comparison, outcomes
+from ..reporting.text.assumptions import counted
+from ..scenario import source
+from ..terminal import terminal_width
+from .host_errors import may_skip, with_pytest_remedy
+from .runner import Runner
+from .shared import REMARK, RETRIES, RUNNER_KEY, START_KEY
 
 
 class DeliveryFailedError(Exception):

@@ -13,29 +13,17 @@ from typing import Any
 
 import pytest
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.common.programs import DATE_VARIABLE
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.errors import ArgumentError, HostError, ImageError, ScenarioError
-from multicast_harness._internal.pytest_plugin.host_errors import may_skip, with_pytest_remedy
-from multicast_harness._internal.pytest_plugin.lab_results import (
-    attach,
-    folder_name,
-    id_of,
-    labs_folder,
-    recorder_of,
-)
-from multicast_harness._internal.pytest_plugin.progress import show_progress
-from multicast_harness._internal.pytest_plugin.shared import (
-    ASSUMPTIONS,
-    FIXTURE,
-    SEARCH_FIXTURE,
-    START_KEY,
-    tell,
-)
-from multicast_harness._internal.scenario.variant_path import split
-from multicast_harness._internal.testing.fixture.lab import Lab, open_lab
+from ..assumptions import Assumption
+from ..engine.common.programs import DATE_VARIABLE
+from ..engine.runner import backends
+from ..engine.runner.paths import relative_path
+from ..errors import ArgumentError, HostError, ImageError, ScenarioError
+from ..scenario.variant_path import split
+from ..testing.fixture.lab import Lab, open_lab
+from .host_errors import may_skip, with_pytest_remedy
+from .lab_results import attach, folder_name, id_of, labs_folder, recorder_of
+from .progress import show_progress
+from .shared import ASSUMPTIONS, FIXTURE, SEARCH_FIXTURE, START_KEY, tell
 
 ASSUMED_KEY: pytest.StashKey[tuple[Assumption, ...]] = pytest.StashKey()
 """The item stash key for the assumptions of a test whose labs have already closed."""

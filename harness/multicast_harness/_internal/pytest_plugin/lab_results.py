@@ -17,19 +17,14 @@ from pathlib import Path
 
 import pytest
 
-from multicast_harness._internal.engine.runner.folder import TEST_RESULT, TESTS_FOLDER, claim
-from multicast_harness._internal.errors import HostError, ScenarioError
-from multicast_harness._internal.pytest_plugin.runner import runs_folder
-from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
-from multicast_harness._internal.pytest_plugin.shared import ASSUMPTIONS, FIXTURE, SEARCH_FIXTURE
-from multicast_harness._internal.reporting.results import (
-    Result,
-    load_test_result,
-    result_from_data,
-    save_test_result,
-)
-from multicast_harness._internal.reporting.text.assumptions import from_data
-from multicast_harness._internal.text import count
+from ..engine.runner.folder import TEST_RESULT, TESTS_FOLDER, claim
+from ..errors import HostError, ScenarioError
+from ..reporting.results import Result, load_test_result, result_from_data, save_test_result
+from ..reporting.text.assumptions import from_data
+from ..text import count
+from .runner import runs_folder
+from .shard_key import PART_KEY
+from .shared import ASSUMPTIONS, FIXTURE, SEARCH_FIXTURE
 
 _ATTRIBUTE = "harness_run"
 """The test report attribute that holds a result and its run folder."""

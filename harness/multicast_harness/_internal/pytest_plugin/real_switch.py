@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.runner.real_switch import check_one_configuration
-from multicast_harness._internal.pytest_plugin.items import ScenarioItem
-from multicast_harness._internal.pytest_plugin.shared import FIXTURE, SEARCH_FIXTURE
-from multicast_harness._internal.scenario.source.duration import parse_argument
+from ..engine.common.real_switch import RealSwitch
+from ..engine.runner.real_switch import check_one_configuration
+from ..scenario.source.duration import parse_argument
+from .items import ScenarioItem
+from .shared import FIXTURE, SEARCH_FIXTURE
 
 _OPTION = "--harness-real-switch"
 

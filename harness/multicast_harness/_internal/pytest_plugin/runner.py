@@ -11,17 +11,17 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.events import Event, PhaseEntered
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness._internal.engine.runner.load import slot_count
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.session import RunRequest
-from multicast_harness._internal.pytest_plugin.progress import show_progress
-from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
+from ..engine.runner.dispatch import Runs
+from ..engine.runner.events import Event, PhaseEntered
+from ..engine.runner.folder import DEFAULT_PARENT
+from ..engine.runner.load import slot_count
+from ..engine.runner.outcome import Outcome
+from ..engine.runner.session import RunRequest
+from .progress import show_progress
+from .shard_key import PART_KEY
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.testing.sharding.durations import DurationRecorder
+    from ..testing.sharding.durations import DurationRecorder
 
 
 def runs_folder(config: pytest.Config) -> Path:
@@ -95,6 +95,6 @@ def _measured(config: pytest.Config) -> DurationRecorder | None:
     file: Path | None = config.getoption("--harness-durations")
     if file is None:
         return None
-    from multicast_harness._internal.testing.sharding.durations import DurationRecorder  # noqa: PLC0415  needed only with this option
+    from ..testing.sharding.durations import DurationRecorder  # noqa: PLC0415  needed only with this option
 
     return DurationRecorder(file)

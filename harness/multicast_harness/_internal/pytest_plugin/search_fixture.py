@@ -12,17 +12,17 @@ from typing import Any
 
 import pytest
 
-from multicast_harness._internal.api.searching import SCHEDULES_FOLDER, search_faults, variant_in
-from multicast_harness._internal.engine.runner.paths import relative_path
-from multicast_harness._internal.errors import ArgumentError, ExitCode
-from multicast_harness._internal.pytest_plugin import lab_fixture, lab_results
-from multicast_harness._internal.pytest_plugin.progress import show_progress
-from multicast_harness._internal.pytest_plugin.shared import REMARK, SEARCH_FIXTURE, tell
-from multicast_harness._internal.search.faults.loop import Budget, import_generator
-from multicast_harness._internal.search.faults.nemesis import Experiment, Invariant
-from multicast_harness._internal.search.faults.result import ENVIRONMENT_NOTES, SearchFailure, SearchResult
-from multicast_harness._internal.search.faults.space import Faults
-from multicast_harness._internal.testing.fixture import LabFailure
+from ..api.searching import SCHEDULES_FOLDER, search_faults, variant_in
+from ..engine.runner.paths import relative_path
+from ..errors import ArgumentError, ExitCode
+from ..search.faults.loop import Budget, import_generator
+from ..search.faults.nemesis import Experiment, Invariant
+from ..search.faults.result import ENVIRONMENT_NOTES, SearchFailure, SearchResult
+from ..search.faults.space import Faults
+from ..testing.fixture import LabFailure
+from . import lab_fixture, lab_results
+from .progress import show_progress
+from .shared import REMARK, SEARCH_FIXTURE, tell
 
 _PROGRESS_EVERY_S = 10.0
 

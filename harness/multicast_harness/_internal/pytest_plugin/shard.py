@@ -13,18 +13,18 @@ from typing import Any
 
 import pytest
 
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.errors import ExitCode, HostError, LabError
-from multicast_harness._internal.pytest_plugin.items import ScenarioItem
-from multicast_harness._internal.pytest_plugin.lab_results import attached_result, controls_lab, not_run
-from multicast_harness._internal.pytest_plugin.runner import runs_folder
-from multicast_harness._internal.pytest_plugin.shard_key import PART_KEY
-from multicast_harness._internal.pytest_plugin.shared import TOLD_KEY, tell
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.testing.sharding import durations
-from multicast_harness._internal.testing.sharding.durations import Durations
-from multicast_harness._internal.testing.sharding.local_shard import LocalShard
-from multicast_harness._internal.testing.sharding.partition import parse_shard
+from ..engine.runner.outcome import Outcome
+from ..errors import ExitCode, HostError, LabError
+from ..scenario.file_names import SUFFIXES
+from ..testing.sharding import durations
+from ..testing.sharding.durations import Durations
+from ..testing.sharding.local_shard import LocalShard
+from ..testing.sharding.partition import parse_shard
+from .items import ScenarioItem
+from .lab_results import attached_result, controls_lab, not_run
+from .runner import runs_folder
+from .shard_key import PART_KEY
+from .shared import TOLD_KEY, tell
 
 _KNOWN = "harness_durations"
 

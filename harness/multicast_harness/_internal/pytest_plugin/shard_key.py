@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.testing.sharding.local_shard import LocalShard
+    from ..testing.sharding.local_shard import LocalShard
 
 PART_KEY: pytest.StashKey[LocalShard] = pytest.StashKey()
 """Config stash key for the shard of the selected scenarios that this machine runs.

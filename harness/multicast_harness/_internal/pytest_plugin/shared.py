@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.pytest_plugin.runner import Runner
+    from .runner import Runner
 
 REMARK = "remark"
 """The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from multicast_harness._internal.pytest_plugin.shared import ASSUMPTIONS, REMARK, RETRIES, SKIP_REASON
-from multicast_harness._internal.terminal import terminal_width, wrap_lines
+from ..terminal import terminal_width, wrap_lines
+from .shared import ASSUMPTIONS, REMARK, RETRIES, SKIP_REASON
 
 MAX_LINES = 10
 """The maximum number of lines that the plugin prints after a passing session, including the headings."""
@@ -96,7 +96,7 @@ def _note_lines(notes: list[str], retries: int, limit: int) -> list[str]:
 def _assumption_lines(by_test: dict[str, Any], limit: int, *, show_all: bool) -> list[str]:
     if not any(by_test.values()):
         return []
-    from multicast_harness._internal.reporting.text.assumptions import from_data, overview  # noqa: PLC0415  needed only after scenarios ran
+    from ..reporting.text.assumptions import from_data, overview  # noqa: PLC0415  needed only after scenarios ran
 
     results = {name: from_data(by_test[name]) for name in sorted(by_test)}
     lines = list(overview(results, show_all=show_all, limit=limit))

@@ -12,17 +12,17 @@ from itertools import product
 from pathlib import Path as FilePath
 from socket import IPPROTO_TCP
 
-from multicast_harness._internal.engine.netns.replica.vrrp_states import KeepalivedCheck
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.interface_stacks import owners_of, stack_of
-from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.scenario.cluster_config.read import read
-from multicast_harness._internal.scenario.fields import NAME
-from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
-from multicast_harness._internal.site.host_files import HOSTS_FILE, parse_hosts
+from ..engine.netns.replica.vrrp_states import KeepalivedCheck
+from ..engine.netns.workloads.paths import Path
+from ..errors import ScenarioError
+from ..net.protocols.totem.group import group_of
+from ..net.wire.membership import Address
+from ..scenario.cluster_config.read import read
+from ..scenario.fields import NAME
+from ..site.cluster import ClusterConfig, ClusterNode, Transport
+from ..site.host_files import HOSTS_FILE, parse_hosts
+from .interface_stacks import owners_of, stack_of
+from .kernel_state.model import HostState
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 _MARGIN_S = 1.0

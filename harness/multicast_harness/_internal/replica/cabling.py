@@ -7,41 +7,22 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.builder import SiteLayout
-from multicast_harness._internal.ingest.site_network.hosts import (
-    BUNDLING,
-    Bundling,
-    Host,
-    Uplink,
-    create_stand_in,
-)
-from multicast_harness._internal.ingest.site_network.queriers import queried_vlans
-from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.ingest.site_network.wiring import (
-    STAND_IN,
-    Cable,
-    Card,
-    SwitchLink,
-    Wiring,
-)
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import Application
-from multicast_harness._internal.replica.interface_stacks import (
-    adapters_below,
-    adapters_of,
-    guest_tag,
-    owners_of,
-    stack_of,
-    vlan_tag,
-)
-from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.replica.segments import Segments
-from multicast_harness._internal.site.descriptions import link_labels
-from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.port_index import untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..ingest.draft.progress import named_switches
+from ..ingest.load import Site
+from ..ingest.site_network.builder import SiteLayout
+from ..ingest.site_network.hosts import BUNDLING, Bundling, Host, Uplink, create_stand_in
+from ..ingest.site_network.queriers import queried_vlans
+from ..ingest.site_network.switches import Switch
+from ..ingest.site_network.wiring import STAND_IN, Cable, Card, SwitchLink, Wiring
+from ..net.wire.membership import Address
+from ..site.descriptions import link_labels
+from ..site.names import match_device_name
+from ..site.port_index import untagged_vlan
+from ..site.port_vlans import DEFAULT_VLAN
+from .application import Application
+from .interface_stacks import adapters_below, adapters_of, guest_tag, owners_of, stack_of, vlan_tag
+from .kernel_state.model import HostState
+from .segments import Segments
 
 _USUAL_PREFIX = {4: 24, 6: 64}
 _TaggedAddress = tuple[int, IPv4Interface | IPv6Interface]

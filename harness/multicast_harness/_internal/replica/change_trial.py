@@ -6,19 +6,15 @@ import re
 from collections.abc import Callable
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.application import corosync_application
-from multicast_harness._internal.replica.investigation import (
-    Investigation,
-    Question,
-    investigate,
-)
-from multicast_harness._internal.replica.site_replica import NoReplicaError
+from ..assumptions import AssumptionCode
+from ..changes.change_check.blame import Culprit
+from ..changes.change_check.check_result import CheckResult
+from ..changes.change_check.losses import ConnectivityLoss
+from ..ingest.draft.progress import quote
+from ..ingest.load import Site
+from .application import corosync_application
+from .investigation import Investigation, Question, investigate
+from .site_replica import NoReplicaError
 
 _RESTORED = re.compile(r"running state|(?:ip|bridge|tc|sysctl|nft|ipset|(?:ip6?|eb)tables)\b")
 """Matches the commands whose output a replica restores. It does not apply a host's configuration files."""

@@ -6,28 +6,23 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
-from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.errors import RuleRejectedError
-from multicast_harness._internal.health.comparison import MULTICAST_ASPECTS, describe_differences
-from multicast_harness._internal.health.measurement import RunHealth, measure_health
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.replica.budget import Budget
-from multicast_harness._internal.replica.cluster_scenario import FAULT, FIX, ClusterScenario, Onset
-from multicast_harness._internal.replica.kernel_state.model import HostChange
-from multicast_harness._internal.replica.linux_states import can_revert
-from multicast_harness._internal.replica.matching import (
-    can_explain,
-    compare_run,
-    cut_off_nodes,
-    losses_on,
-)
-from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.replica.site_replica import SiteReplica
+from ..analysis.observations.history import History
+from ..analysis.observations.model import Record
+from ..diagnosis.topics.hosts.link_directions import Delivery, Direction
+from ..engine.netns.hosts.commands import has_corosync
+from ..engine.netns.workloads.paths import Path
+from ..errors import RuleRejectedError
+from ..health.comparison import MULTICAST_ASPECTS, describe_differences
+from ..health.measurement import RunHealth, measure_health
+from ..health.symptom import Symptom
+from ..plan.workloads.corosync import PlanCorosync
+from .budget import Budget
+from .cluster_scenario import FAULT, FIX, ClusterScenario, Onset
+from .kernel_state.model import HostChange
+from .linux_states import can_revert
+from .matching import can_explain, compare_run, cut_off_nodes, losses_on
+from .scenario_runs import ScenarioRuns
+from .site_replica import SiteReplica
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

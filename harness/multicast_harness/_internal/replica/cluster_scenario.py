@@ -6,15 +6,15 @@ import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.replica.hypotheses import Hypothesis
-from multicast_harness._internal.replica.kernel_state.model import HostChange
-from multicast_harness._internal.replica.lab_corosync import with_image
-from multicast_harness._internal.replica.linux_states import LinuxStates, Section, format_commands
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.testing.scenario_data import BlockList, OneLine
-from multicast_harness._internal.testing.trial import duration
+from ..site.cluster import Transport
+from ..site.linux_commands import command
+from ..testing.scenario_data import BlockList, OneLine
+from ..testing.trial import duration
+from .hypotheses import Hypothesis
+from .kernel_state.model import HostChange
+from .lab_corosync import with_image
+from .linux_states import LinuxStates, Section, format_commands
+from .site_replica import SiteReplica
 
 FAULT, FIX = "fault", "fix"
 """The names of the variants."""

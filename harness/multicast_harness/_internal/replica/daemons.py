@@ -6,15 +6,15 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Protocol
 
-from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.replica.cluster_runs import ClusterRuns, FaultRun, FixRun
-from multicast_harness._internal.replica.cluster_scenario import Onset
-from multicast_harness._internal.replica.kernel_state.model import HostChange
-from multicast_harness._internal.replica.linux_states import can_revert
-from multicast_harness._internal.replica.matching import working_paths
-from multicast_harness._internal.replica.trials import Trials
+from ..engine.netns.replica.trial import Observation
+from ..engine.netns.workloads.paths import Path
+from ..health.symptom import Symptom
+from .cluster_runs import ClusterRuns, FaultRun, FixRun
+from .cluster_scenario import Onset
+from .kernel_state.model import HostChange
+from .linux_states import can_revert
+from .matching import working_paths
+from .trials import Trials
 
 _NOT_HEALED = (
     "these commands did not heal the running replica, although it is healthy if it starts without the cause; "

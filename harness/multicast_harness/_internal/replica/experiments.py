@@ -7,20 +7,14 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import combinations, zip_longest
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.replica.daemons import Daemon
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    HostChange,
-    StateClass,
-    Suspect,
-    changes_to,
-)
-from multicast_harness._internal.replica.search import smallest_set, without_redundant
-from multicast_harness._internal.replica.switch_suspects import edits_only
-from multicast_harness._internal.replica.trials import Trials
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.text import count
+from ..engine.netns.workloads.paths import Path
+from ..site.cluster import Transport
+from ..text import count
+from .daemons import Daemon
+from .kernel_state.model import DeviceChange, HostChange, StateClass, Suspect, changes_to
+from .search import smallest_set, without_redundant
+from .switch_suspects import edits_only
+from .trials import Trials
 
 _MAX_UNEXPLAINED_PAIRS = 3
 """The search by probes ends after it has failed to explain the loss between this many pairs of hosts."""

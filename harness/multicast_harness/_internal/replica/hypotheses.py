@@ -10,16 +10,16 @@ from itertools import chain, permutations
 from math import comb
 from typing import Any
 
-from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
-from multicast_harness._internal.health.comparison import HealthPattern, pattern_of
-from multicast_harness._internal.health.losses import Losses
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import QUORUM_DEVICE_LINK, addresses_on_link
-from multicast_harness._internal.replica.linux_states import Section, format_commands
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.site.linux_commands import command
+from ..analysis.verdicts.phrases import listed
+from ..diagnosis.topics.hosts.link_directions import Delivery, Direction
+from ..health.comparison import HealthPattern, pattern_of
+from ..health.losses import Losses
+from ..health.symptom import Symptom
+from ..net.wire.membership import Address
+from ..site.linux_commands import command
+from .application import QUORUM_DEVICE_LINK, addresses_on_link
+from .linux_states import Section, format_commands
+from .site_replica import SiteReplica
 
 FOREIGN = "foreign-device"
 _MAX_PLACES = 2

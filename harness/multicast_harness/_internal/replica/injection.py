@@ -5,15 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.replica.cluster_runs import ClusterRuns, FaultRun, FixRun
-from multicast_harness._internal.replica.cluster_scenario import Onset, injection_duration_s
-from multicast_harness._internal.replica.hypotheses import (
-    Hypothesis,
-    HypothesisKind,
-    list_hypotheses,
-)
-from multicast_harness._internal.replica.kernel_state.model import HostChange
-from multicast_harness._internal.replica.trial_lab import StalledError
+from .cluster_runs import ClusterRuns, FaultRun, FixRun
+from .cluster_scenario import Onset, injection_duration_s
+from .hypotheses import Hypothesis, HypothesisKind, list_hypotheses
+from .kernel_state.model import HostChange
+from .trial_lab import StalledError
 
 
 @dataclass(slots=True, kw_only=True)

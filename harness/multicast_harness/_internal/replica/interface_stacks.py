@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.kernel_state.model import HostState, RecordedInterface
+from ..net.wire.membership import Address
+from .kernel_state.model import HostState, RecordedInterface
 
 
 def stack_of(host: HostState, name: str) -> list[RecordedInterface]:

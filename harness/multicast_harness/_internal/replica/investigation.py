@@ -8,30 +8,24 @@ from contextlib import ExitStack, closing
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.errors import HarnessError, ScenarioError
-from multicast_harness._internal.health.symptom import Symptom
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.application import QUORUM_DEVICE_LINK
-from multicast_harness._internal.replica.budget import DEFAULT_S, Budget, OutOfTimeError
-from multicast_harness._internal.replica.cluster_runs import ClusterRuns, FaultRun
-from multicast_harness._internal.replica.daemons import Corosync, Daemon, Keepalived, OnlyProbes
-from multicast_harness._internal.replica.experiments import CauseSearch, Findings
-from multicast_harness._internal.replica.hypotheses import HypothesisKind
-from multicast_harness._internal.replica.injection import Injections
-from multicast_harness._internal.replica.matching import in_replica
-from multicast_harness._internal.replica.omissions import relevant_omissions
-from multicast_harness._internal.replica.site_replica import (
-    SOURCE,
-    FindApplication,
-    NoReplicaError,
-    SiteReplica,
-    build_replica,
-)
-from multicast_harness._internal.replica.testable_rules import assume_worst_cases
-from multicast_harness._internal.replica.trial_lab import StalledError, TrialLab
-from multicast_harness._internal.replica.trials import Trials
+from ..assumptions import Assumption, AssumptionCode
+from ..engine.runner import backends
+from ..errors import HarnessError, ScenarioError
+from ..health.symptom import Symptom
+from ..ingest.load import Site
+from .application import QUORUM_DEVICE_LINK
+from .budget import DEFAULT_S, Budget, OutOfTimeError
+from .cluster_runs import ClusterRuns, FaultRun
+from .daemons import Corosync, Daemon, Keepalived, OnlyProbes
+from .experiments import CauseSearch, Findings
+from .hypotheses import HypothesisKind
+from .injection import Injections
+from .matching import in_replica
+from .omissions import relevant_omissions
+from .site_replica import SOURCE, FindApplication, NoReplicaError, SiteReplica, build_replica
+from .testable_rules import assume_worst_cases
+from .trial_lab import StalledError, TrialLab
+from .trials import Trials
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,16 +7,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.images.preparation import prepare
-from multicast_harness._internal.errors import ImageError
-from multicast_harness._internal.image_sources import ImageSource, parse_source
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.outputs.cluster.daemon_state import parse_corosync_release
-from multicast_harness._internal.net.protocols.knet.config import ping_timers
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
-from multicast_harness._internal.site_options import FLAGS
-from multicast_harness._internal.text import join_names
+from ..assumptions import Assumption, AssumptionCode
+from ..engine.images.preparation import prepare
+from ..errors import ImageError
+from ..image_sources import ImageSource, parse_source
+from ..ingest.load import Site
+from ..ingest.outputs.cluster.daemon_state import parse_corosync_release
+from ..net.protocols.knet.config import ping_timers
+from ..site.cluster import ClusterConfig, Transport
+from ..site_options import FLAGS
+from ..text import join_names
 
 _IMAGE_NAME = "site"
 _EARLY_RELEASES = "3.0."
@@ -48,7 +48,7 @@ class LabCorosync:
     def _banner(self, on_progress: Callable[[str], None] = lambda _: None) -> str | None:
         """Return the output of ``corosync -v``, or None if this host cannot enter the image."""
         root = None if self.image is None else prepare(self.image, Path(), on_progress).root
-        from multicast_harness._internal.engine.netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
+        from ..engine.netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
 
         return corosync_banner(root)
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from multicast_harness._internal.replica.kernel_state.model import HostChange, HostState, changes_to
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
-from multicast_harness._internal.testing.scenario_data import BlockList, OneLine, variant_changes
+from ..site.linux_commands import LinuxCommand, command
+from ..testing.scenario_data import BlockList, OneLine, variant_changes
+from .kernel_state.model import HostChange, HostState, changes_to
+from .site_replica import SiteReplica
 
 Section = dict[str, Any]
 _FLUSH = command("nft", "flush", "ruleset")

@@ -7,14 +7,14 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import combinations, permutations
 
-from multicast_harness._internal.analysis.verdicts.redundancy import DownLink
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.health.comparison import Property
-from multicast_harness._internal.health.losses import Losses
-from multicast_harness._internal.health.measurement import RunHealth, run_differences
-from multicast_harness._internal.health.symptom import Symptom, View
-from multicast_harness._internal.replica.application import QUORUM_DEVICE_LINK, Application
+from ..analysis.verdicts.redundancy import DownLink
+from ..diagnosis.topics.hosts.link_directions import Delivery, Direction
+from ..engine.netns.workloads.paths import Path
+from ..health.comparison import Property
+from ..health.losses import Losses
+from ..health.measurement import RunHealth, run_differences
+from ..health.symptom import Symptom, View
+from .application import QUORUM_DEVICE_LINK, Application
 
 _Pairs = set[frozenset[str]]
 

@@ -7,19 +7,19 @@ from copy import deepcopy
 from ipaddress import IPv6Address, ip_network
 from typing import Any
 
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import QUORUM_DEVICE_LINK, Application
-from multicast_harness._internal.replica.cabling import find_cabling
-from multicast_harness._internal.replica.interface_stacks import adapters_of, owners_of, vlan_tag
-from multicast_harness._internal.replica.kernel_state.model import HostState, RecordedInterface
-from multicast_harness._internal.replica.router import create_router
-from multicast_harness._internal.replica.segments import Port, find_segments
-from multicast_harness._internal.replica.switch_model import End, SwitchModel, model_switches
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.values import LARGEST_MTU
+from ..engine.netns.workloads.paths import Path
+from ..ingest.load import Site
+from ..ingest.site_network.wiring import Card
+from ..net.wire.membership import Address
+from ..scenario.sections.network import Network
+from ..scenario.values import LARGEST_MTU
+from .application import QUORUM_DEVICE_LINK, Application
+from .cabling import find_cabling
+from .interface_stacks import adapters_of, owners_of, vlan_tag
+from .kernel_state.model import HostState, RecordedInterface
+from .router import create_router
+from .segments import Port, find_segments
+from .switch_model import End, SwitchModel, model_switches
 
 STAND_IN_MEMBERSHIP_S = 5
 _STAND_IN_TIMERS = {"query_interval": "2s", "startup_interval": "2s", "max_response": "1s"}

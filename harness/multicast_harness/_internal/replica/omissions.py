@@ -9,19 +9,14 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import Application, addresses_on_link
-from multicast_harness._internal.replica.interface_stacks import owners_of, stack_of
-from multicast_harness._internal.replica.kernel_state.model import (
-    HostState,
-    RecordedInterface,
-    Suspect,
-    rules_in_same_table,
-)
-from multicast_harness._internal.site.firewall import RuleLine, reaching_hooks
+from ..assumptions import Assumption, AssumptionCode
+from ..net.protocols.firewall.conditions import Field
+from ..net.protocols.firewall.packet import ICMPV6, IGMP
+from ..net.wire.membership import Address
+from ..site.firewall import RuleLine, reaching_hooks
+from .application import Application, addresses_on_link
+from .interface_stacks import owners_of, stack_of
+from .kernel_state.model import HostState, RecordedInterface, Suspect, rules_in_same_table
 
 
 def relevant_omissions(

@@ -9,13 +9,13 @@ from ipaddress import IPv4Address, IPv4Interface, IPv6Interface, ip_address
 from itertools import permutations
 from typing import NamedTuple
 
-from multicast_harness._internal.engine.netns.replica.vrrp_states import KeepalivedCheck
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.facts.traffic import VrrpInUse
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import Application
-from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.site.flows import Flow
+from ..engine.netns.replica.vrrp_states import KeepalivedCheck
+from ..engine.netns.workloads.paths import Path
+from ..facts.traffic import VrrpInUse
+from ..net.wire.membership import Address
+from ..site.flows import Flow
+from .application import Application
+from .kernel_state.model import HostState
 
 _KEEPALIVED_CONF = "/etc/keepalived/keepalived.conf"
 _INSTANCE = re.compile(r"vrrp_instance\s+(\S+)((?:(?!vrrp_instance\s).)*)", re.DOTALL)

@@ -6,16 +6,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from itertools import product
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import Application, addresses_on_link
-from multicast_harness._internal.replica.interface_stacks import adapters_below, owners_of, vlan_tag
-from multicast_harness._internal.replica.kernel_state.model import (
-    HostState,
-    RecordedInterface,
-    RestoreStep,
-)
-from multicast_harness._internal.replica.segments import Port, Segments
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from ..net.wire.membership import Address
+from ..site.linux_commands import LinuxCommand, command
+from .application import Application, addresses_on_link
+from .interface_stacks import adapters_below, owners_of, vlan_tag
+from .kernel_state.model import HostState, RecordedInterface, RestoreStep
+from .segments import Port, Segments
 
 ROUTER = "stand-in-router"
 _FORWARDING = ("ipv4.ip_forward=1", "ipv6.conf.all.forwarding=1", "ipv4.conf.all.rp_filter=0")

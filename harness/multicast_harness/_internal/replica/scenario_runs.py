@@ -6,20 +6,20 @@ from collections.abc import Callable, Hashable, Sequence
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.events import Event
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.retry import describe_disturbance
-from multicast_harness._internal.errors import HostError, LabError
-from multicast_harness._internal.replica.budget import Budget
-from multicast_harness._internal.replica.site_replica import plan_of
-from multicast_harness._internal.replica.trial_lab import StalledError
+from ..analysis.observations.history import History
+from ..analysis.observations.model import Record
+from ..analysis.observations.record import read
+from ..analysis.verdicts.model import Status
+from ..engine.runner import backends
+from ..engine.runner.dispatch import Runs
+from ..engine.runner.events import Event
+from ..engine.runner.outcome import Outcome
+from ..engine.runner.request import RunRequest
+from ..engine.runner.retry import describe_disturbance
+from ..errors import HostError, LabError
+from .budget import Budget
+from .site_replica import plan_of
+from .trial_lab import StalledError
 
 
 class ScenarioRuns:

@@ -8,16 +8,10 @@ from typing import NamedTuple
 
 from networkx.utils import UnionFind
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import link_numbers
-from multicast_harness._internal.replica.interface_stacks import (
-    adapters_below,
-    adapters_of,
-    owners_of,
-    stack_of,
-    uplinks_of,
-)
-from multicast_harness._internal.replica.kernel_state.model import HostState
+from ..net.wire.membership import Address
+from .application import link_numbers
+from .interface_stacks import adapters_below, adapters_of, owners_of, stack_of, uplinks_of
+from .kernel_state.model import HostState
 
 Port = tuple[str, str]
 """A host and one of its adapters."""

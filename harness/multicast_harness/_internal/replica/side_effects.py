@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import IPv4Network, IPv6Network
 from itertools import permutations
 
-from multicast_harness._internal.engine.netns.replica.trial import Observation
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.application import Application
-from multicast_harness._internal.replica.kernel_state.model import HostState
+from ..engine.netns.replica.trial import Observation
+from ..engine.netns.workloads.paths import Path
+from ..net.wire.membership import Address
+from .application import Application
+from .kernel_state.model import HostState
 
 _PORT = 4321
 _MAX_PATHS = 256

@@ -8,32 +8,25 @@ from itertools import chain
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.replica.application import Application
-from multicast_harness._internal.replica.interface_stacks import adapters_below, adapters_of
-from multicast_harness._internal.replica.kernel_state.hosts import RecordedHost, Snapshots
-from multicast_harness._internal.replica.kernel_state.model import (
-    HostChange,
-    HostState,
-    LineEdit,
-    RestoreStep,
-    Suspect,
-    changes_to,
-)
-from multicast_harness._internal.replica.kernel_state.stand_ins import stand_in_server
-from multicast_harness._internal.replica.lab_corosync import LabCorosync
-from multicast_harness._internal.replica.network import ReplicaNetwork
-from multicast_harness._internal.replica.spare_adapters import with_spare_adapters
-from multicast_harness._internal.replica.switch_suspects import apply_candidate, switch_suspects
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.site.linux_commands import command
-from multicast_harness._internal.testing.scenario_data import dump_scenario
+from ..assumptions import Assumption, AssumptionCode
+from ..errors import HarnessError
+from ..files import write_atomically
+from ..ingest.load import Site
+from ..net.wire.membership import Address
+from ..plan.build import build
+from ..plan.types.model import Plan
+from ..scenario.loader import load
+from ..site.linux_commands import command
+from ..testing.scenario_data import dump_scenario
+from .application import Application
+from .interface_stacks import adapters_below, adapters_of
+from .kernel_state.hosts import RecordedHost, Snapshots
+from .kernel_state.model import HostChange, HostState, LineEdit, RestoreStep, Suspect, changes_to
+from .kernel_state.stand_ins import stand_in_server
+from .lab_corosync import LabCorosync
+from .network import ReplicaNetwork
+from .spare_adapters import with_spare_adapters
+from .switch_suspects import apply_candidate, switch_suspects
 
 SOURCE = "replica"
 """The location label for assumptions about the replica itself."""

@@ -6,12 +6,12 @@ import re
 from collections.abc import Collection
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.interface_stacks import adapters_below, adapters_of
-from multicast_harness._internal.replica.kernel_state.model import HostState, RestoreStep
-from multicast_harness._internal.scenario.sections.network import MAX_NICS, NIC_NAME
-from multicast_harness._internal.site.linux_commands import command
+from ..assumptions import AssumptionCode
+from ..net.wire.membership import Address
+from ..scenario.sections.network import MAX_NICS, NIC_NAME
+from ..site.linux_commands import command
+from .interface_stacks import adapters_below, adapters_of
+from .kernel_state.model import HostState, RestoreStep
 
 
 def with_spare_adapters(host: HostState, addresses: Collection[Address]) -> HostState:

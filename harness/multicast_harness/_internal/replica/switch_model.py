@@ -11,23 +11,19 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
-from multicast_harness._internal.ingest.draft.text import scenario_text
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.assumptions import (
-    guessed_links,
-    guessed_ports,
-    ignored_settings,
-)
-from multicast_harness._internal.ingest.site_network.builder import SiteNetwork, build_network
-from multicast_harness._internal.ingest.site_network.hosts import Bundling
-from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.ingest.valid_draft import valid_draft, with_profiles
-from multicast_harness._internal.replica.cabling import Endpoint, ReplicaCabling
-from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.testing.scenario_data import dump_scenario, scenario_sections
+from ..assumptions import Assumption
+from ..ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
+from ..ingest.draft.text import scenario_text
+from ..ingest.load import Site
+from ..ingest.site_network.assumptions import guessed_links, guessed_ports, ignored_settings
+from ..ingest.site_network.builder import SiteNetwork, build_network
+from ..ingest.site_network.hosts import Bundling
+from ..ingest.site_network.wiring import Card
+from ..ingest.valid_draft import valid_draft, with_profiles
+from ..scenario.loader import BASE, LoadedVariant, load
+from ..site.devices import STANDARD_MTU
+from ..testing.scenario_data import dump_scenario, scenario_sections
+from .cabling import Endpoint, ReplicaCabling
 
 End = tuple[str, str]
 """A switch and one of its ports."""

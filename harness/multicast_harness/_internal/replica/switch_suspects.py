@@ -6,14 +6,14 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.replica.application import QUORUM_DEVICE_LINK, Application
-from multicast_harness._internal.replica.kernel_state.model import DeviceChange, StateClass, Suspect
-from multicast_harness._internal.replica.switch_model import End, SwitchModel
-from multicast_harness._internal.scenario.source import parse, to_data
-from multicast_harness._internal.search.fix.model import CandidateChange, Place, Risk
-from multicast_harness._internal.search.fix.port_candidates import port_changes_for
-from multicast_harness._internal.search.fix.switch_candidates import switch_changes
+from ..plan.build import build
+from ..scenario.source import parse, to_data
+from ..search.fix.model import CandidateChange, Place, Risk
+from ..search.fix.port_candidates import port_changes_for
+from ..search.fix.switch_candidates import switch_changes
+from .application import QUORUM_DEVICE_LINK, Application
+from .kernel_state.model import DeviceChange, StateClass, Suspect
+from .switch_model import End, SwitchModel
 
 _TABLES = {"ports": "", "vlans": "VLAN ", "acls": "the ACL "}
 """The tables of a switch, each with the words that precede the name of an entry in a message."""

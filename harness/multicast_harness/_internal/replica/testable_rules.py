@@ -12,20 +12,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
+from ..net.protocols.firewall.conditions import (
     Field,
     MatchKind,
     RangeCondition,
     UnknownMatch,
     simple_conditions,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP
-from multicast_harness._internal.net.protocols.firewall.rules import Action, Effect, FirewallRule
-from multicast_harness._internal.replica.kernel_state.model import HostState, LineEdit
-from multicast_harness._internal.replica.omissions import HostTraffic
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.site.firewall import RuleLine, tested_ranges
-from multicast_harness._internal.site.openings import MEMBERSHIP
+from ..net.protocols.firewall.packet import ICMPV6, IGMP
+from ..net.protocols.firewall.rules import Action, Effect, FirewallRule
+from ..site.firewall import RuleLine, tested_ranges
+from ..site.openings import MEMBERSHIP
+from .kernel_state.model import HostState, LineEdit
+from .omissions import HostTraffic
+from .site_replica import SiteReplica
 
 _LINK_LAYER = frozenset({"arp", "bridge", "netdev"})
 _CONSTANT_SELECTORS = (

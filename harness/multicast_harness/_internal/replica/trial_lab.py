@@ -10,16 +10,16 @@ from functools import partial
 from pathlib import Path
 from typing import cast
 
-from multicast_harness._internal.engine.common.programs import Call, default_settings
-from multicast_harness._internal.engine.netns.replica.trial import Observation, Trial
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.folder import claim
-from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.plan.live_steps import LiveScenario
-from multicast_harness._internal.replica.budget import Budget
-from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.testing.fixture.session import LabFailure, Session
+from ..engine.common.programs import Call, default_settings
+from ..engine.netns.replica.trial import Observation, Trial
+from ..engine.runner import backends
+from ..engine.runner.folder import claim
+from ..errors import LabError
+from ..files import write_atomically
+from ..plan.live_steps import LiveScenario
+from ..scenario.loader import load
+from ..testing.fixture.session import LabFailure, Session
+from .budget import Budget
 
 _EMPTY_LAB = """\
 scenario: The lab whose process runs the trials of a replica
@@ -47,7 +47,7 @@ class TrialLab:
 
     def run(self, trial: Trial) -> Sequence[Observation]:
         """Run a trial. Raises StalledError, OutOfTimeError, LabError or HostError."""
-        from multicast_harness._internal.engine.netns.replica.execution import run_trial  # noqa: PLC0415  needs Linux
+        from ..engine.netns.replica.execution import run_trial  # noqa: PLC0415  needs Linux
 
         self._budget.check()
         if self._session is None or not self._session.is_usable:

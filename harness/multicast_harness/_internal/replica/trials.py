@@ -8,20 +8,15 @@ from dataclasses import replace
 from ipaddress import ip_network
 from itertools import count, pairwise
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
-from multicast_harness._internal.engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
-from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.replica.kernel_state.documents import drop_rejected
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    HostChange,
-    HostState,
-    RestoreStep,
-)
-from multicast_harness._internal.replica.side_effects import lookups, other_paths, side_effects
-from multicast_harness._internal.replica.site_replica import SiteReplica
-from multicast_harness._internal.site.linux_commands import LinuxCommand
+from ..assumptions import AssumptionCode
+from ..engine.netns.hosts.commands import find_tool
+from ..engine.netns.replica.trial import Observation, Stage, Trial, TrialHost
+from ..engine.netns.workloads.paths import Path
+from ..site.linux_commands import LinuxCommand
+from .kernel_state.documents import drop_rejected
+from .kernel_state.model import DeviceChange, HostChange, HostState, RestoreStep
+from .side_effects import lookups, other_paths, side_effects
+from .site_replica import SiteReplica
 
 RunTrial = Callable[[Trial], Sequence[Observation]]
 _PROBE_S = 1.8

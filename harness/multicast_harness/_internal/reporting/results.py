@@ -15,12 +15,12 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.analysis.observations.program_log import format_output
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.folder import RECORDS, TEST_RESULT
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.files import write_atomically
-from multicast_harness._internal.reporting.text.assumptions import from_data
+from ..analysis.observations.program_log import format_output
+from ..assumptions import Assumption
+from ..engine.runner.folder import RECORDS, TEST_RESULT
+from ..errors import Problem, ScenarioError
+from ..files import write_atomically
+from .text.assumptions import from_data
 
 STATES_BY_SEVERITY = (
     "error",

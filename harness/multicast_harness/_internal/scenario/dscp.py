@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, WithJsonSchema
 
-from multicast_harness._internal.net.wire.dscp import DSCP_NAMES, MAX_DSCP
+from ..net.wire.dscp import DSCP_NAMES, MAX_DSCP
 
 
 def parse_dscp(value: Any) -> int:

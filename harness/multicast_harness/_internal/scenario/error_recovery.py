@@ -13,20 +13,12 @@ from dataclasses import dataclass, field
 
 from pydantic import ValidationError
 
-from multicast_harness._internal.scenario.model import Scenario
-from multicast_harness._internal.scenario.sections.network import Nodes, Router
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.source import (
-    Mapping,
-    Node,
-    Scalar,
-    closest,
-    path_of,
-    to_data,
-    without,
-)
-from multicast_harness._internal.scenario.values import split_vlan
+from .model import Scenario
+from .sections.network import Nodes, Router
+from .sections.switches import Switch
+from .sections.timeline import Step
+from .source import Mapping, Node, Scalar, closest, path_of, to_data, without
+from .values import split_vlan
 
 _MAX_ROUNDS = 12
 """The maximum number of passes that remove invalid values from a scenario.

@@ -10,9 +10,9 @@ from pydantic import BaseModel, BeforeValidator, ConfigDict, Field, GetJsonSchem
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
-from multicast_harness._internal.scenario.source.duration import UNITS
-from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.scenario.values import (
+from .source.duration import UNITS
+from .source.duration import text as seconds
+from .values import (
     LARGEST_MTU,
     LAST_VLAN,
     SMALLEST_MTU,
@@ -44,12 +44,7 @@ from multicast_harness._internal.scenario.values import (
     parse_vlan,
     parse_vlans,
 )
-from multicast_harness._internal.scenario.values6 import (
-    parse_expected_querier6,
-    parse_host_address6,
-    parse_query_source6,
-    parse_subnet6,
-)
+from .values6 import parse_expected_querier6, parse_host_address6, parse_query_source6, parse_subnet6
 
 NAME = r"^[a-zA-Z][a-zA-Z0-9_-]*$"
 DEVICE_NAME = r"^[a-zA-Z][a-zA-Z0-9_-]*(\.[a-zA-Z0-9_-]+)*$"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import assert_never
 
-from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence
+from .source import Mapping, Node, Scalar, Sequence
 
 _NEEDS_QUOTES = re.compile(r"[\[\]{},#&*!|>'\"%@`]|: |^[-?:]( |$)|^$|^\s|\s$|\n")
 

@@ -7,7 +7,7 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, WithJsonSchema
 
-from multicast_harness._internal.net.wire.membership import Address
+from ..net.wire.membership import Address
 
 
 def bounds(text: str) -> tuple[Address, Address]:

@@ -6,8 +6,8 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, WithJsonSchema
 
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.values import parse_group
+from ..net.wire.membership import Address
+from .values import parse_group
 
 MAX_GROUPS = 256
 """The maximum number of groups per stream.

@@ -12,7 +12,7 @@ from typing import Annotated, Any, Union, get_args, get_origin
 
 from pydantic import BaseModel
 
-from multicast_harness._internal.scenario.model import Scenario
+from .model import Scenario
 
 
 def known_keys(loc: Sequence[str | int]) -> tuple[str, ...]:

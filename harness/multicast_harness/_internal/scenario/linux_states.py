@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence, closest, merge, put
+from ..errors import Problem
+from .source import Mapping, Node, Scalar, Sequence, closest, merge, put
 
 
 def expand_linux_states(tree: Mapping, problems: list[Problem]) -> Mapping:

@@ -13,37 +13,19 @@ from pathlib import Path
 
 from pydantic import TypeAdapter, ValidationError
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario import topology, validation_errors
-from multicast_harness._internal.scenario.error_recovery import (
-    NO_NETWORK,
-    ValidationGaps,
-    find_validation_gaps,
-    gaps_from_removal,
-    salvage,
-)
-from multicast_harness._internal.scenario.file_names import SUFFIX as SUFFIX  # noqa: PLC0414  re-exported
-from multicast_harness._internal.scenario.file_names import find_in_folder
-from multicast_harness._internal.scenario.flow_style import flow
-from multicast_harness._internal.scenario.linux_states import expand_linux_states
-from multicast_harness._internal.scenario.missing_files import describe_missing
-from multicast_harness._internal.scenario.model import Scenario, Variant, VariantRole
-from multicast_harness._internal.scenario.profiles import Profile, is_file, read_profile
-from multicast_harness._internal.scenario.sections.expectations import Expectation
-from multicast_harness._internal.scenario.source import (
-    APPENDED,
-    FilePosition,
-    Mapping,
-    Node,
-    Scalar,
-    find,
-    merge,
-    parse,
-    path_of,
-    read,
-    to_data,
-)
-from multicast_harness._internal.scenario.vlans import map_values, with_vlans_as_mappings
+from ..errors import Problem, ScenarioError
+from . import topology, validation_errors
+from .error_recovery import NO_NETWORK, ValidationGaps, find_validation_gaps, gaps_from_removal, salvage
+from .file_names import SUFFIX as SUFFIX  # noqa: PLC0414  re-exported
+from .file_names import find_in_folder
+from .flow_style import flow
+from .linux_states import expand_linux_states
+from .missing_files import describe_missing
+from .model import Scenario, Variant, VariantRole
+from .profiles import Profile, is_file, read_profile
+from .sections.expectations import Expectation
+from .source import APPENDED, FilePosition, Mapping, Node, Scalar, find, merge, parse, path_of, read, to_data
+from .vlans import map_values, with_vlans_as_mappings
 
 BASE = "base"
 """The name of the implicit variant in a file that defines no variants."""

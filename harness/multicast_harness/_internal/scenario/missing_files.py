@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.scenario.source.suggestions import closest_match
+from .file_names import SUFFIXES
+from .source.suggestions import closest_match
 
 _ENDINGS = (*SUFFIXES, ".scenario", ".yaml", ".yml")
 

@@ -12,16 +12,16 @@ from typing import Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
-from multicast_harness._internal.scenario.fields import Length, Name, Parameter, Texts
-from multicast_harness._internal.scenario.sections.assumptions import AssumptionEntry
-from multicast_harness._internal.scenario.sections.expectations import Expectation
-from multicast_harness._internal.scenario.sections.images import Image
-from multicast_harness._internal.scenario.sections.linux import LinuxState
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.sections.programs import Program
-from multicast_harness._internal.scenario.sections.timeline import Step
-from multicast_harness._internal.scenario.sections.traffic import Traffic
-from multicast_harness._internal.scenario.strict import Strict
+from .fields import Length, Name, Parameter, Texts
+from .sections.assumptions import AssumptionEntry
+from .sections.expectations import Expectation
+from .sections.images import Image
+from .sections.linux import LinuxState
+from .sections.network import Network
+from .sections.programs import Program
+from .sections.timeline import Step
+from .sections.traffic import Traffic
+from .strict import Strict
 
 Environment = Literal["fixed", "inherited"]
 

@@ -7,20 +7,12 @@ from dataclasses import dataclass, replace
 
 from pydantic import ValidationError
 
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario import validation_errors
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.scenario.source import (
-    FilePosition,
-    Mapping,
-    Node,
-    Sequence,
-    merge,
-    put,
-    to_data,
-)
-from multicast_harness._internal.scenario.vlans import with_vlans_as_mappings
+from ..errors import Problem, ScenarioError
+from . import validation_errors
+from .loader import LoadedVariant
+from .sections.network import Network
+from .source import FilePosition, Mapping, Node, Sequence, merge, put, to_data
+from .vlans import with_vlans_as_mappings
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -19,12 +19,12 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.source import Mapping, parse
-from multicast_harness._internal.scenario.source.decoding import decode
-from multicast_harness._internal.scenario.source.reader import MAX_BYTES
-from multicast_harness._internal.scenario.source.suggestions import closest_match
-from multicast_harness._internal.text import abbreviate
+from ..errors import ScenarioError
+from ..text import abbreviate
+from .source import Mapping, parse
+from .source.decoding import decode
+from .source.reader import MAX_BYTES
+from .source.suggestions import closest_match
 
 KEYS = frozenset({"scenario", "source", "network", "topology", "traffic", "expect", "variants"})
 MIN_KEYS = 3

@@ -8,8 +8,8 @@ from typing import Any, Literal
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.strict import Strict
+from .source import closest
+from .strict import Strict
 
 PatternName = Literal[
     "aes67",

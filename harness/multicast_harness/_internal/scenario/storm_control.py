@@ -7,8 +7,8 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, TypeAdapter, WithJsonSchema
 
-from multicast_harness._internal.scenario.fields import Rate
-from multicast_harness._internal.scenario.values import parse_rate
+from .fields import Rate
+from .values import parse_rate
 
 EVERY_PORT = "all"
 _MAX_LIMIT_PER_S = 10**9

@@ -13,19 +13,10 @@ from pathlib import Path
 from pydantic import ValidationError
 
 from multicast_harness import shipped
-from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario import validation_errors
-from multicast_harness._internal.scenario.model import Topology
-from multicast_harness._internal.scenario.source import (
-    Mapping,
-    Node,
-    Scalar,
-    ScalarValue,
-    closest,
-    read,
-    substitute,
-    to_data,
-)
+from ..errors import Problem, ScenarioError
+from . import validation_errors
+from .model import Topology
+from .source import Mapping, Node, Scalar, ScalarValue, closest, read, substitute, to_data
 
 SUFFIX = ".topology.yaml"
 

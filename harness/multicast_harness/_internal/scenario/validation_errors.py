@@ -14,13 +14,13 @@ from typing import Annotated, Any, Union, get_args, get_origin
 from pydantic import BaseModel, Tag, ValidationError
 from pydantic_core import ErrorDetails
 
-from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.scenario.fields import DEVICE_NAME
-from multicast_harness._internal.scenario.sections.expectations import EXPECTATIONS
-from multicast_harness._internal.scenario.source import Node, closest, find
-from multicast_harness._internal.scenario.source.node import KEY_MARK
-from multicast_harness._internal.scenario.strict import Strict
-from multicast_harness._internal.scenario.unsupported import unsupported_hint
+from ..errors import Problem
+from .fields import DEVICE_NAME
+from .sections.expectations import EXPECTATIONS
+from .source import Node, closest, find
+from .source.node import KEY_MARK
+from .strict import Strict
+from .unsupported import unsupported_hint
 
 Location = tuple[str | int, ...]
 

@@ -10,9 +10,9 @@ import re
 from ipaddress import AddressValueError, IPv4Address, IPv4Interface, IPv4Network, IPv6Address
 from typing import Any
 
-from multicast_harness._internal.scenario.source.duration import parse as duration
-from multicast_harness._internal.scenario.unsupported import PARTITION
-from multicast_harness._internal.scenario.values6 import parse_address6, parse_group6
+from .source.duration import parse as duration
+from .unsupported import PARTITION
+from .values6 import parse_address6, parse_group6
 
 _MOMENT = re.compile(
     r"^(?P<step>[a-zA-Z][\w-]*?)(?:\s*(?P<sign>[+-])\s*(?P<offset>\d[\d.]*\s*[a-z\xb5\u03bc]+))?$"

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence, to_data
-from multicast_harness._internal.scenario.values import parse_vlans
+from .source import Mapping, Node, Scalar, Sequence, to_data
+from .values import parse_vlans
 
 _SECTIONS = frozenset({"switches", "bridges"})
 

@@ -7,18 +7,12 @@ Text that is only displayed passes through ``redact``, which applies the same ru
 doubtful. Never compare redacted text to find out whether the input has changed.
 """
 
-from multicast_harness._internal.secrets.files import FILE_FORMATS, redact_file
-from multicast_harness._internal.secrets.journal import redact_journal
-from multicast_harness._internal.secrets.keywords import HIDDEN
-from multicast_harness._internal.secrets.lines import redact, redact_command, redact_lines
-from multicast_harness._internal.secrets.outputs import (
-    has_hidden_payload,
-    redact_links,
-    redact_log,
-    redact_output,
-    redact_rules,
-)
-from multicast_harness._internal.secrets.settings import redact_settings
+from .files import FILE_FORMATS, redact_file
+from .journal import redact_journal
+from .keywords import HIDDEN
+from .lines import redact, redact_command, redact_lines
+from .outputs import has_hidden_payload, redact_links, redact_log, redact_output, redact_rules
+from .settings import redact_settings
 
 scrub_configuration = redact_settings
 

@@ -10,12 +10,9 @@ import re
 from collections.abc import Callable
 from pathlib import PurePosixPath
 
-from multicast_harness._internal.secrets.keywords import (
-    HIDDEN,
-    hide_from,
-)
-from multicast_harness._internal.secrets.outputs import redact_rules
-from multicast_harness._internal.secrets.settings import redact_settings
+from .keywords import HIDDEN, hide_from
+from .outputs import redact_rules
+from .settings import redact_settings
 
 _STATEMENT = re.compile(r"^(?:.*\\\r?\n)*+.*", re.MULTILINE)
 """Matches a line together with its continuation lines."""

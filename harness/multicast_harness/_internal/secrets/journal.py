@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.secrets.keywords import HIDDEN, hide_from, hide_whole
-from multicast_harness._internal.secrets.lines import redact_lines
-from multicast_harness._internal.secrets.outputs import LOG_HEADER, redact_log
+from .keywords import HIDDEN, hide_from, hide_whole
+from .lines import redact_lines
+from .outputs import LOG_HEADER, redact_log
 
 _PROGRAM = re.compile(r"[\w./@()-]+(?:\[\d+\])?: ")
 _RECORDS_INPUT = re.compile(

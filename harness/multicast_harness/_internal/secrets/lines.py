@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 
-from multicast_harness._internal.secrets.files import hide_program_arguments, is_hook
-from multicast_harness._internal.secrets.keywords import (
+from .files import hide_program_arguments, is_hook
+from .keywords import (
     HIDDEN,
     POSITIONAL,
     SECRET_PART,
@@ -24,7 +24,7 @@ from multicast_harness._internal.secrets.keywords import (
     is_identifier,
     is_keyword,
 )
-from multicast_harness._internal.secrets.outputs import LOG_HEADER, hide_logged_arguments, redact_rules
+from .outputs import LOG_HEADER, hide_logged_arguments, redact_rules
 
 _MAX_LENGTH = 1000
 """The maximum number of characters that are kept from a line.

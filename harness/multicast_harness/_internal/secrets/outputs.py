@@ -4,13 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.secrets.keywords import (
-    HIDDEN,
-    MAX_FILE_LINE,
-    hide_embedded,
-    hide_from,
-    is_always_keyword,
-)
+from .keywords import HIDDEN, MAX_FILE_LINE, hide_embedded, hide_from, is_always_keyword
 
 LOG_HEADER = re.compile(r"(?:[A-Z][a-z]{2} +\d+ [\d:.]+|\d[\w:.+-]{18,32}) \S+ (?=\S+: )")
 """Matches the timestamp and host name of a log line. A host name may look like a keyword."""

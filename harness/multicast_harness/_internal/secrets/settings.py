@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.secrets.keywords import (
+from .keywords import (
     HARMLESS_WORDS,
     HIDDEN,
     MAX_FILE_LINE,

@@ -13,13 +13,10 @@ from ipaddress import IPv4Address, IPv4Network, collapse_addresses, summarize_ad
 from itertools import compress, pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
-from multicast_harness._internal.net.protocols.firewall.packet_sets import (
-    PROTOCOL_NUMBERS,
-    TooComplexError,
-)
-from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.site.devices import AclEntry
+from ..net.protocols.firewall.conditions import Field, RangeCondition
+from ..net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS, TooComplexError
+from ..net.wire.ipv4 import ANY_ADDRESS
+from .devices import AclEntry
 
 MULTICAST = IPv4Network("224.0.0.0/4")
 _IMPLICIT_DENY = AclEntry(action="deny")
@@ -80,7 +77,7 @@ def deciding_entries(entries: Iterable[AclEntry], packets: PacketSet) -> list[Ac
 
     The last result has no line number if it is the implicit deny.
     """
-    from multicast_harness._internal.site.access_list_walk import first_matches  # noqa: PLC0415  for start-up time
+    from .access_list_walk import first_matches  # noqa: PLC0415  for start-up time
 
     listed = (_IMPLICIT_DENY, *entries)
     try:
@@ -131,7 +128,7 @@ def newly_denied(old: Sequence[AclEntry], new: Sequence[AclEntry]) -> Iterator[D
 
     Raises TooComplexError.
     """
-    from multicast_harness._internal.site.access_list_walk import new_denials  # noqa: PLC0415  for start-up time
+    from .access_list_walk import new_denials  # noqa: PLC0415  for start-up time
 
     before, after = (_IMPLICIT_DENY, *old), (_IMPLICIT_DENY, *new)
     for packets, permit, deny in new_denials(_rules(old), _rules(new)):

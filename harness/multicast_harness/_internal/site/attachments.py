@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.site.devices import Bridge, Device, Port
-from multicast_harness._internal.site.host_settings.mtus import MtuResolver
-from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from .devices import Bridge, Device, Port
+from .host_settings.mtus import MtuResolver
+from .hosts import OVS_INTERNAL, HostInterface
+from .vlan_ranges import MAX_VLAN_ID
 
 Tags = tuple[int, ...]
 """The VLAN tags of a frame, starting with the outermost tag."""

@@ -13,17 +13,10 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv4Network
 from typing import TypeVar
 
-from multicast_harness._internal.site.descriptions import (
-    INTERFACE,
-    Certainty,
-    DeviceNames,
-    contains_name,
-    is_controller,
-    words,
-)
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.neighbours import DiscoveredEnd, DiscoveredLink, DiscoveredLinks
-from multicast_harness._internal.site.port_index import PortIndex
+from .descriptions import INTERFACE, Certainty, DeviceNames, contains_name, is_controller, words
+from .devices import Device, Port
+from .neighbours import DiscoveredEnd, DiscoveredLink, DiscoveredLinks
+from .port_index import PortIndex
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Network
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.net.wire.membership import Address
+from ..assumptions import Assumption
+from ..net.wire.membership import Address
 
 Network = IPv4Network | IPv6Network
 MONITOR_PORTS = (3300, 6789)

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Any, NamedTuple
 
-from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from ..site_options import NO_OPTIONS, SiteOptions
 
 START_COROSYNC = "systemctl start corosync"
 """The command that needs no file in a written fix, because a rehearsal starts every stopped corosync."""

@@ -8,9 +8,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum, StrEnum
 
-from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
-from multicast_harness._internal.net.wire.membership import Address
+from ..errors import Problem
+from ..net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
+from ..net.wire.membership import Address
 
 MAX_LINKS = 8
 """The maximum number of kronosnet links between two nodes."""

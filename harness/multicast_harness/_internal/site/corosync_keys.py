@@ -10,7 +10,7 @@ import re
 from dataclasses import dataclass
 from enum import Enum, Flag, auto
 
-from multicast_harness._internal.site.cluster import MAX_LINKS
+from .cluster import MAX_LINKS
 
 HEADER = "{"
 """The name of the row that describes a section itself. No key can have this name."""

@@ -11,10 +11,10 @@ import re
 from dataclasses import dataclass, field
 from enum import Enum, StrEnum, auto
 
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.host_settings.tools import Tooling
-from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
-from multicast_harness._internal.site.tree_settings import INHERITED, TreeSettings
+from .cluster import ClusterConfig
+from .host_settings.tools import Tooling
+from .hosts import HostInterface, HostNetwork, HostRoute
+from .tree_settings import INHERITED, TreeSettings
 
 
 def vlan_subject(number: int) -> str:

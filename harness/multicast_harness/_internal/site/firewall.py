@@ -9,25 +9,13 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import pairwise
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    Field,
-    RangeCondition,
-    UnknownMatch,
-    simple_conditions,
-)
-from multicast_harness._internal.net.protocols.firewall.iptables import FAMILIES
-from multicast_harness._internal.net.protocols.firewall.nft_rules import read_rule
-from multicast_harness._internal.net.protocols.firewall.nft_sets import NamedSet
-from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement, statements
-from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables, nft_tables
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    Action,
-    Chain,
-    Effect,
-    FirewallRule,
-    Tables,
-    UnsupportedRuleError,
-)
+from ..net.protocols.firewall.conditions import Field, RangeCondition, UnknownMatch, simple_conditions
+from ..net.protocols.firewall.iptables import FAMILIES
+from ..net.protocols.firewall.nft_rules import read_rule
+from ..net.protocols.firewall.nft_sets import NamedSet
+from ..net.protocols.firewall.nft_statements import Statement, statements
+from ..net.protocols.firewall.pasted import iptables_tables, nft_tables
+from ..net.protocols.firewall.rules import Action, Chain, Effect, FirewallRule, Tables, UnsupportedRuleError
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""

@@ -8,7 +8,7 @@ from functools import cached_property
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NamedTuple
 
-from multicast_harness._internal.site.firewall import Table
+from .firewall import Table
 
 HOSTS_FILE = "/etc/hosts"
 

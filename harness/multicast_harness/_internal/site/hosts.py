@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from typing import Generic, TypeVar
 
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
+from .host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
 
 BRIDGE_PORT = "bridge_slave"
 OVS_INTERNAL = "internal"

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from multicast_harness._internal.site.ovs_commands import VSCTL, check_vsctl
+from .ovs_commands import VSCTL, check_vsctl
 
 HANDLE = "HANDLE"
 """In an undo command, the placeholder for the handle that nft printed when it added a rule."""

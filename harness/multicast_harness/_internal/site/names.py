@@ -6,9 +6,9 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
 
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.text import join_names as join_names  # noqa: PLC0414  re-exported
+from ..secrets import redact
+from ..text import join_names as join_names  # noqa: PLC0414  re-exported
+from .devices import Device, Port
 
 _NOT_IN_NAMES = re.compile(r"[^A-Za-z0-9.-]+")
 _PORT = re.compile(r"^(?P<kind>[A-Za-z-]*?)[ -]?(?P<number>\d[\d/.:]*?)(?:(?<=/\d)\.0|(?<=/\d\d)\.0)?$")

@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.site.descriptions import Certainty, DeviceNames, is_controller
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.names import (
+from ..assumptions import Assumption, AssumptionCode
+from ..text import count, join_names
+from .descriptions import Certainty, DeviceNames, is_controller
+from .devices import Device, Port
+from .names import (
     find_port,
     is_management_port,
     match_device_name,
@@ -19,8 +20,7 @@ from multicast_harness._internal.site.names import (
     source_device,
     to_scenario_name,
 )
-from multicast_harness._internal.site.switchports import switchports
-from multicast_harness._internal.text import count, join_names
+from .switchports import switchports
 
 _MAX_LISTED = 8
 

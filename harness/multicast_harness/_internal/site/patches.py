@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from difflib import SequenceMatcher
 
-from multicast_harness._internal.site.changes import Hunk
+from .changes import Hunk
 
 _HEADER = re.compile(r"@@ -(?P<first>\d{1,9}),(?P<count>\d{1,9}) \+\d+,\d+ @@")
 

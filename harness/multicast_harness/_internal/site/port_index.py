@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import lru_cache
 
-from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
-from multicast_harness._internal.site.link_rules import Segment
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.switchports import switchports
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
+from .devices import Device, Port, RoutedInterface
+from .link_rules import Segment
+from .port_vlans import DEFAULT_VLAN
+from .switchports import switchports
+from .vlan_ranges import MAX_VLAN_ID, vlans
 
 _ALL_VLANS = frozenset(range(1, MAX_VLAN_ID + 1))
 

@@ -9,9 +9,9 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from multicast_harness._internal.site.cabling import Candidate, for_interface
-from multicast_harness._internal.site.descriptions import Certainty, contains_name, link_labels
-from multicast_harness._internal.site.link_rules import is_lacp_mismatch
+from .cabling import Candidate, for_interface
+from .descriptions import Certainty, contains_name, link_labels
+from .link_rules import is_lacp_mismatch
 
 _LINK_OF_LABEL = {label: number for number in range(8) for label in link_labels(number)}
 _C = TypeVar("_C", bound=Candidate)

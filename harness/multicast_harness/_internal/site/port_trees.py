@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.tree_settings import INHERITED, Edge, TreeProtocol, TreeSettings
+from .devices import Device, Port
+from .tree_settings import INHERITED, Edge, TreeProtocol, TreeSettings
 
 USUAL_ROOT_TIMERS = "a root bridge outside the input is assumed to have at most the default forward delay"
 FORWARD_DELAY_S, MAX_AGE_S = 15.0, 20.0

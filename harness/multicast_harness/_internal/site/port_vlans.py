@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import lru_cache
 
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.vlan_ranges import vlans as listed
+from .devices import Device, Port
+from .vlan_ranges import vlans as listed
 
 DEFAULT_VLAN = 1
 """The VLAN of an unconfigured port."""

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from .devices import Device, Port
+from .vlan_ranges import format_ranges, vlans
 
 DEFAULT_VLAN = 1
 _NATIVE_IS_OPTIONAL = frozenset(

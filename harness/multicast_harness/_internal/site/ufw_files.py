@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.site.firewall import parse_rule_lines
-from multicast_harness._internal.site.patches import find_hunks
+from .firewall import parse_rule_lines
+from .patches import find_hunks
 
 UFW_FILES = {"iptables": "/etc/ufw/before.rules", "ip6tables": "/etc/ufw/before6.rules"}
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import yaml
 
-from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.profiles import is_file
-from multicast_harness._internal.scenario.source import Data, to_data
-from multicast_harness._internal.scenario.source.reader import resolve
+from ..scenario.loader import LoadedVariant
+from ..scenario.profiles import is_file
+from ..scenario.source import Data, to_data
+from ..scenario.source.reader import resolve
 
 
 class BlockList(list[Data]):

@@ -10,14 +10,14 @@ import time
 from collections.abc import Callable, Generator, Iterable, Sequence
 from pathlib import Path
 
-from multicast_harness._internal.engine.batch.coordinator import Batch, PlanFactory
-from multicast_harness._internal.engine.batch.questions import Extractor, Wanted
-from multicast_harness._internal.engine.runner.predict import Prediction, predict
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import BASE, LoadedVariant, load, revise_variant
-from multicast_harness._internal.scenario.source import Data, Mapping, parse, put
+from ..engine.batch.coordinator import Batch, PlanFactory
+from ..engine.batch.questions import Extractor, Wanted
+from ..engine.runner.predict import Prediction, predict
+from ..errors import HarnessError
+from ..plan.types.fencing import FencingKind, FencingPolicy
+from ..plan.types.model import Plan
+from ..scenario.loader import BASE, LoadedVariant, load, revise_variant
+from ..scenario.source import Data, Mapping, parse, put
 
 Edit = tuple[tuple[str | int, ...], Data]
 """A location in a scenario and its new value. None removes the key."""

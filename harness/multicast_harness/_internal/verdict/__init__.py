@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.verdict.decision import Decision, decide
-from multicast_harness._internal.verdict.exemptions import Claim, Context, can_hide_failure
+from .decision import Decision, decide
+from .exemptions import Claim, Context, can_hide_failure
 
 __all__ = ["Claim", "Context", "Decision", "can_hide_failure", "decide"]

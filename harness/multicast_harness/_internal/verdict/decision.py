@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.verdict.exemptions import STRICT, Context, can_hide_failure
+from ..assumptions import Assumption
+from ..errors import ExitCode
+from .exemptions import STRICT, Context, can_hide_failure
 
 _Doubt = TypeVar("_Doubt")
 

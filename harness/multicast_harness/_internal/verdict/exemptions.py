@@ -10,8 +10,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum
 
-from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.assumptions import AssumptionCode as Code
+from ..assumptions import Assumption
+from ..assumptions import AssumptionCode as Code
 
 
 class Claim(StrEnum):

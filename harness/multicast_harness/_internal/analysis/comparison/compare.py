@@ -10,25 +10,25 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.analysis.comparison.datagrams import sent_by_one
-from multicast_harness._internal.analysis.comparison.deliveries import Deliveries
-from multicast_harness._internal.analysis.comparison.divergence import PathsOfRuns
-from multicast_harness._internal.analysis.comparison.limits import Limits
-from multicast_harness._internal.analysis.comparison.model import Comparison, Difference, DifferenceKind
-from multicast_harness._internal.analysis.comparison.randomness import LossyLinkSides, find_random_impairments
-from multicast_harness._internal.analysis.comparison.reports import report_differences
-from multicast_harness._internal.analysis.comparison.series import read
-from multicast_harness._internal.analysis.comparison.tables import TableDifference, table_differences
-from multicast_harness._internal.analysis.comparison.tolerance import tolerance_of
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLost, Membership, Record
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts, end_time_s, losses
-from multicast_harness._internal.analysis.verdicts.judge import judge_history
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.types.model import ExpectTables, Plan
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..observations.history import History
+from ..observations.model import ClusterLost, Membership, Record
+from ..verdicts import phrases
+from ..verdicts.host_load import describe_aborts, end_time_s, losses
+from ..verdicts.judge import judge_history
+from ..verdicts.model import Status, Verdict
+from .datagrams import sent_by_one
+from .deliveries import Deliveries
+from .divergence import PathsOfRuns
+from .limits import Limits
+from .model import Comparison, Difference, DifferenceKind
+from .randomness import LossyLinkSides, find_random_impairments
+from .reports import report_differences
+from .series import read
+from .tables import TableDifference, table_differences
+from .tolerance import tolerance_of
 
 
 def compare(plan: Plan, left_records: Iterable[Record], right_records: Iterable[Record]) -> Comparison:

@@ -12,11 +12,11 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.comparison.series import Span
-from multicast_harness._internal.analysis.observations.history import Flow, History
-from multicast_harness._internal.analysis.observations.schedule import due
-from multicast_harness._internal.analysis.observations.spans import Spans, intersect, size, subtract
 from multicast_harness._internal.plan.types.model import Plan, PlanStream
+from ..observations.history import Flow, History
+from ..observations.schedule import due
+from ..observations.spans import Spans, intersect, size, subtract
+from .series import Span
 
 _ONCE_OR_MORE = bytes(min(number, 1) for number in range(256))
 _TIMES = bytes(min(number, 2) for number in range(256))

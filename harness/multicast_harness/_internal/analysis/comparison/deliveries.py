@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.analysis.comparison.datagrams import UnequalRows, unequal_rows
-from multicast_harness._internal.analysis.comparison.divergence import PathsOfRuns
-from multicast_harness._internal.analysis.comparison.limits import Limits
-from multicast_harness._internal.analysis.comparison.model import Difference, DifferenceKind
-from multicast_harness._internal.analysis.comparison.randomness import RandomImpairments, bound
-from multicast_harness._internal.analysis.comparison.series import Span
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import near
-from multicast_harness._internal.analysis.observations.spans import intersect, size
-from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.plan.types.model import Plan, PlanStream
+from ..observations.history import History
+from ..observations.schedule import near
+from ..observations.spans import intersect, size
+from ..verdicts import phrases
+from .datagrams import UnequalRows, unequal_rows
+from .divergence import PathsOfRuns
+from .limits import Limits
+from .model import Difference, DifferenceKind
+from .randomness import RandomImpairments, bound
+from .series import Span
 
 
 @dataclass(slots=True, kw_only=True)

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.analysis.comparison.datagrams import UnequalRows
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.path import path_between
-from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.plan.types.model import End
+from ..explanation.network_state import NetworkState
+from ..explanation.path import path_between
+from ..observations.history import History
+from .datagrams import UnequalRows
 
 
 class PathsOfRuns:

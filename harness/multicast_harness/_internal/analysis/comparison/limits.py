@@ -10,7 +10,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Sequence
 
-from multicast_harness._internal.analysis.comparison.series import Span
+from .series import Span
 
 _MIN_RECURRENCES = 4
 """The number of short differences between two runs that together count as significant.

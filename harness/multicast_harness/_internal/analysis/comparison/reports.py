@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.comparison.model import Difference, DifferenceKind
-from multicast_harness._internal.analysis.comparison.tolerance import SETTLES_IN_REAL_S
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.probe_log import PeerAnswers
-from multicast_harness._internal.analysis.observations.spans import Spans
-from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.tools import PlanTool
+from ..observations.history import History
+from ..observations.probe_log import PeerAnswers
+from ..observations.spans import Spans
+from ..verdicts import phrases
+from .model import Difference, DifferenceKind
+from .tolerance import SETTLES_IN_REAL_S
 
 _IN_FLIGHT_ALLOWANCE = 2
 """The number of probe replies by which two runs may differ because replies were still in flight.

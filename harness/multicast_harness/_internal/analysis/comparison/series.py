@@ -11,8 +11,8 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.analysis.observations.model import Mode, Record, TableUpdate
 from multicast_harness._internal.net.protocols.causes import NO_CAUSE, Cause
+from ..observations.model import Mode, Record, TableUpdate
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, order=True)

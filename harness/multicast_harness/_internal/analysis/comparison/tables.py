@@ -10,13 +10,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.analysis.comparison.limits import Limits
-from multicast_harness._internal.analysis.comparison.series import Series, Span, TableKey, unequal_spans
-from multicast_harness._internal.analysis.observations.causes import in_brackets
-from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.net.protocols.dialect import Dialect, solicited_node
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..observations.causes import in_brackets
+from ..verdicts import phrases
+from .limits import Limits
+from .series import Series, Span, TableKey, unequal_spans
 
 _ALL_SNOOPERS = "ff02::6a"
 """The IPv6 All-Snoopers multicast address (RFC 4286 section 7)."""

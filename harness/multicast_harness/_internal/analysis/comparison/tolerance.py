@@ -11,9 +11,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.comparison.model import Tolerance
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.host_load import lateness_s
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.wire.membership import Query
 from multicast_harness._internal.plan.settings.hosts import (
@@ -23,6 +20,9 @@ from multicast_harness._internal.plan.settings.hosts import (
 )
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..observations.history import History
+from ..verdicts.host_load import lateness_s
+from .model import Tolerance
 
 UNSOLICITED_V2_S = 10.0
 """The Unsolicited Report Interval, in seconds, of the older protocol versions (RFC 2236 section 8.10).

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.explanation.model import Explanation, Hop, HopKind
-from multicast_harness._internal.analysis.explanation.text import lines
+from .model import Explanation, Hop, HopKind
+from .text import lines
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.explanation.trace import explain
+    from .trace import explain
 
 __all__ = ["Explanation", "Hop", "HopKind", "explain", "lines"]
 
@@ -21,6 +21,6 @@ def __getattr__(name: str) -> object:
     """Import ``explain`` lazily, since runs that meet all expectations do not need it."""
     if name != "explain":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from multicast_harness._internal.analysis.explanation.trace import explain  # noqa: PLC0415
+    from .trace import explain  # noqa: PLC0415
 
     return explain

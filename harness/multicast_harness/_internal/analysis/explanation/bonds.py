@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.link_aggregation import datagram_headers
 from multicast_harness._internal.net.wire.membership import Address
@@ -23,9 +22,10 @@ from multicast_harness._internal.plan.types.model import (
     PlanStream,
 )
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.phrases import format_time
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.explanation.steps import Step
+    from .steps import Step
 
 
 def is_standby(link: PlanLink, steps: Iterable[Step]) -> bool:

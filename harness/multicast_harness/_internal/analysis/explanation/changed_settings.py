@@ -11,7 +11,6 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import cached_property
 from string import digits
 
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.plan.resolve.device_names import owner_of
 from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from multicast_harness._internal.plan.topology.links import link_cable
@@ -20,6 +19,7 @@ from multicast_harness._internal.plan.types.filters import FilterKind, SwitchFil
 from multicast_harness._internal.plan.types.live_ports import LivePort, by_interface
 from multicast_harness._internal.plan.types.model import End, Plan
 from multicast_harness._internal.plan.types.network_states import ChangedSetting
+from ..observations.phrases import format_time
 
 _Change = tuple[int, ChangedSetting]
 """A changed setting and the number of its step. Step 1 leads from state 0 to state 1."""

@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+from .model import Hop, HopKind
+from .network_state import NetworkState
 
 _QUALIFIED_PORT = re.compile(r"(?P<switch>[\w.-]+):(?P<port>p\d+)\b")
 _PORT_ON_SWITCH = re.compile(r"(?<=port )(?P<port>p\d+)(?= on (?P<switch>[\w.-]*\w))")

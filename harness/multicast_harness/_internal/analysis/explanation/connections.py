@@ -9,27 +9,6 @@ from __future__ import annotations
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address, ip_address
 
-from multicast_harness._internal.analysis.explanation.configured_names import with_port_names
-from multicast_harness._internal.analysis.explanation.firewalls import (
-    drops_datagram,
-    trace_firewall,
-    trace_linux_state,
-)
-from multicast_harness._internal.analysis.explanation.hosts import explain_reverse_path_drop
-from multicast_harness._internal.analysis.explanation.model import HopKind
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.reasons import (
-    root_causes,
-    sentences,
-    with_chassis_names,
-)
-from multicast_harness._internal.analysis.explanation.routed_path import networks
-from multicast_harness._internal.analysis.explanation.steps import Step
-from multicast_harness._internal.analysis.explanation.subject import HEADER_BYTES, TracedDatagram
-from multicast_harness._internal.analysis.explanation.trace import hops_between
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import NeighbourFault
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.dialect import solicited_node
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, TCP, UDP, VRRP, Direction, State
@@ -37,6 +16,19 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.mld import ALL_NODES
 from multicast_harness._internal.plan.types.connections import PlanConnections
 from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
+from ..observations.history import History
+from ..observations.model import NeighbourFault
+from ..observations.phrases import format_time
+from .configured_names import with_port_names
+from .firewalls import drops_datagram, trace_firewall, trace_linux_state
+from .hosts import explain_reverse_path_drop
+from .model import HopKind
+from .network_state import NetworkState
+from .reasons import root_causes, sentences, with_chassis_names
+from .routed_path import networks
+from .steps import Step
+from .subject import HEADER_BYTES, TracedDatagram
+from .trace import hops_between
 
 _PROTOCOLS = {"tcp": TCP, "udp": UDP, "vrrp": VRRP}
 _DEFAULT_TTL, _VRRP_TTL = 64, 255

@@ -5,11 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import assert_never
 
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.network_state import DirectedLink
-from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause, root_causes
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.firewall.packet import Packet
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
@@ -23,6 +18,11 @@ from multicast_harness._internal.plan.types.filtering import (
 )
 from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
 from multicast_harness._internal.plan.types.model import End
+from ..observations.phrases import format_time
+from .model import Hop, HopKind
+from .network_state import DirectedLink
+from .reasons import Evidence, root_cause, root_causes
+from .subject import TracedDatagram
 
 
 def filter_hop(case: TracedDatagram, came_in: End, port: str) -> Hop | None:

@@ -9,8 +9,6 @@ import re
 from dataclasses import replace
 from ipaddress import IPv6Address, ip_address
 
-from multicast_harness._internal.analysis.explanation.reasons import Evidence, possible_cause
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
@@ -25,6 +23,8 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost
 from multicast_harness._internal.plan.types.streams import with_reply_ports
 from multicast_harness._internal.text import abbreviate
+from .reasons import Evidence, possible_cause
+from .subject import TracedDatagram
 
 _MAX_QUOTED = 2
 _DROPS = re.compile(r"\b(drop|reject)\b", re.IGNORECASE)

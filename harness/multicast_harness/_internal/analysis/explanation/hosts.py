@@ -9,8 +9,16 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.firewalls import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.net.protocols.fragments import SYSCTL_PREFIX
+from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
+from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
+from multicast_harness._internal.plan.types.model import ActionKind, Cast
+from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.phrases import format_time, names
+from . import rules
+from .firewalls import (
     describe_changers,
     describe_programs,
     drops_datagram,
@@ -20,24 +28,10 @@ from multicast_harness._internal.analysis.explanation.firewalls import (
     trace_firewall,
     trace_linux_state,
 )
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.reasons import (
-    Evidence,
-    possible_cause,
-    root_cause,
-    root_causes,
-    sentences,
-)
-from multicast_harness._internal.analysis.explanation.receiver_groups import lacks_route
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.observations.phrases import format_time, names
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.net.protocols.fragments import SYSCTL_PREFIX
-from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
-from multicast_harness._internal.plan.types.model import ActionKind, Cast
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from .model import Hop, HopKind
+from .reasons import Evidence, possible_cause, root_cause, root_causes, sentences
+from .receiver_groups import lacks_route
+from .subject import TracedDatagram
 
 
 def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = None) -> Hop:  # noqa: PLR0911  one per obstacle

@@ -9,12 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.explanation.firewalls import drops_exchange, trace_linux_state
-from multicast_harness._internal.analysis.explanation.hosts import explain_reverse_path_drop
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.reasons import sentences
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.net.protocols.knet.config import IP_AND_UDP, smallest_data_mtu
 from multicast_harness._internal.net.wire.knet import DATA_HEADER, LARGEST_HEADER, Crypto
@@ -22,6 +16,12 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.knet import describe_mismatch, link_timers
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.site.cluster import KnetLink, LinkMode
+from ..observations.phrases import format_time
+from .firewalls import drops_exchange, trace_linux_state
+from .hosts import explain_reverse_path_drop
+from .model import Hop, HopKind
+from .reasons import sentences
+from .subject import TracedDatagram
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

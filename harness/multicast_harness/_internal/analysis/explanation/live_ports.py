@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from multicast_harness._internal.analysis.explanation.network_state import DirectedLink, NetworkState
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.plan.types.live_ports import LiveMember, LivePort, PortStatus
 from multicast_harness._internal.plan.types.model import End
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.phrases import format_time
+from .network_state import DirectedLink, NetworkState
 
 _START = "the start"
 

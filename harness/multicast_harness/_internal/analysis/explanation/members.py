@@ -10,15 +10,20 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.bonds import find_last_failover
-from multicast_harness._internal.analysis.explanation.filters import describe_port
-from multicast_harness._internal.analysis.explanation.hosts import (
-    trace_answer_delay,
-    trace_no_reports,
-    trace_unanswered_queries,
-)
-from multicast_harness._internal.analysis.explanation.queriers import (
+from multicast_harness._internal.net.protocols.causes import UNEXPLAINED, CauseKind
+from multicast_harness._internal.net.protocols.dialect import source_specific
+from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.resolve.device_names import bond_name
+from multicast_harness._internal.plan.types.model import ActionKind, End
+from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.causes import in_brackets
+from ..observations.model import Igmp, TableUpdate
+from ..observations.phrases import count, format_time
+from . import rules
+from .bonds import find_last_failover
+from .filters import describe_port
+from .hosts import trace_answer_delay, trace_no_reports, trace_unanswered_queries
+from .queriers import (
     forgery_of,
     response_time_s,
     trace_ignored_any_source_join,
@@ -27,32 +32,13 @@ from multicast_harness._internal.analysis.explanation.queriers import (
     trace_never_queried,
     trace_no_query_since,
 )
-from multicast_harness._internal.analysis.explanation.reasons import (
-    Evidence,
-    consequence,
-    is_certain,
-    root_cause,
-    transient_cause,
-)
-from multicast_harness._internal.analysis.explanation.receiver_groups import explain_not_reported
-from multicast_harness._internal.analysis.explanation.reports import (
-    lost_reports,
-    report_path,
-    trace_report_suppression,
-)
-from multicast_harness._internal.analysis.explanation.shared_querier import explain_pruning_without_queries
-from multicast_harness._internal.analysis.explanation.steps import Step
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.explanation.versions import trace_unsupported_reports
-from multicast_harness._internal.analysis.observations.causes import in_brackets
-from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import count, format_time
-from multicast_harness._internal.net.protocols.causes import UNEXPLAINED, CauseKind
-from multicast_harness._internal.net.protocols.dialect import source_specific
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.resolve.device_names import bond_name
-from multicast_harness._internal.plan.types.model import ActionKind, End
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from .reasons import Evidence, consequence, is_certain, root_cause, transient_cause
+from .receiver_groups import explain_not_reported
+from .reports import lost_reports, report_path, trace_report_suppression
+from .shared_querier import explain_pruning_without_queries
+from .steps import Step
+from .subject import TracedDatagram
+from .versions import trace_unsupported_reports
 
 _AGED = frozenset({CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED, CauseKind.MEMBER_AGED_IN_TURN})
 _UNANSWERED = frozenset({CauseKind.LEAVE_UNANSWERED, CauseKind.SOURCE_UNANSWERED})

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.queriers import (
-    trace_lost_queries,
-    trace_never_queried,
-    trace_no_query_since,
-)
-from multicast_harness._internal.analysis.explanation.shared_querier import explain_untagged_queries
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.explanation.trace import hops_between
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.types.model import Cast
+from .network_state import NetworkState
+from .queriers import trace_lost_queries, trace_never_queried, trace_no_query_since
+from .shared_querier import explain_untagged_queries
+from .subject import TracedDatagram
+from .trace import hops_between
 
 
 def explain_missing_queries(scene: NetworkState, host: str, dialect: Dialect, at_s: float) -> tuple[str, ...]:

@@ -12,17 +12,6 @@ from collections.abc import Container, Iterable, Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.analysis.explanation.bonds import (
-    describe_downdelay,
-    describe_failover_without_vlan,
-    describe_unusable_bond,
-    is_standby,
-)
-from multicast_harness._internal.analysis.explanation.changed_settings import CITATION_PREFIX, ChangedSettings
-from multicast_harness._internal.analysis.explanation.steps import Step, configure_times, executed_steps
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
@@ -44,6 +33,12 @@ from multicast_harness._internal.plan.types.model import (
     PlanSwitch,
 )
 from multicast_harness._internal.plan.types.partitions import Partition
+from ..observations.history import History
+from ..observations.model import TableUpdate
+from ..observations.phrases import format_time
+from .bonds import describe_downdelay, describe_failover_without_vlan, describe_unusable_bond, is_standby
+from .changed_settings import CITATION_PREFIX, ChangedSettings
+from .steps import Step, configure_times, executed_steps
 
 _IMPAIRS = frozenset({ActionKind.SILENCE, ActionKind.RESTORE, ActionKind.IMPAIR, ActionKind.REPAIR})
 _LINKS = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from multicast_harness._internal.analysis.explanation.quorum import explain_quorum
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..observations.history import History
+from ..observations.phrases import format_time
+from .quorum import explain_quorum
 
 _CONSENSUS_FACTOR = 1.2
 

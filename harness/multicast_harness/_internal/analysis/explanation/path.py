@@ -10,12 +10,8 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Mapping
 
-from multicast_harness._internal.analysis.explanation.network_state import (
-    DirectedLink,
-    NetworkState,
-    links_by_switch,
-)
 from multicast_harness._internal.plan.types.model import End, Plan
+from .network_state import DirectedLink, NetworkState, links_by_switch
 
 
 def path_between(scene: NetworkState, start: str, goal: str, at_s: float) -> tuple[DirectedLink, ...]:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.plan.topology.separation import find_separating_faults
 from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
 from multicast_harness._internal.plan.types.model import End
+from .network_state import NetworkState
+from .subject import TracedDatagram
 
 
 def separating_faults(case: TracedDatagram) -> tuple[str, ...]:

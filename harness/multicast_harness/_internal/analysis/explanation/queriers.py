@@ -10,29 +10,24 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.filters import explain_filtered_queries
-from multicast_harness._internal.analysis.explanation.firewalls import describe_programs, trace_linux_state
-from multicast_harness._internal.analysis.explanation.path import path_between
-from multicast_harness._internal.analysis.explanation.port_faults import inactive_vlan_interface
-from multicast_harness._internal.analysis.explanation.reasons import (
-    Evidence,
-    possible_cause,
-    root_cause,
-    transient_cause,
-)
-from multicast_harness._internal.analysis.explanation.shared_querier import explain_untagged_queries
-from multicast_harness._internal.analysis.explanation.steps import Step
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram, link_effect
-from multicast_harness._internal.analysis.explanation.versions import describe_unsupported_queries
-from multicast_harness._internal.analysis.explanation.vxlans import trace_loss_on_vxlan
-from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.dialect import source_specific
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck, SnoopingConfig
 from multicast_harness._internal.plan.types.model import ActionKind, Forgery
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.model import Igmp, TableUpdate
+from ..observations.phrases import format_time
+from . import rules
+from .filters import explain_filtered_queries
+from .firewalls import describe_programs, trace_linux_state
+from .path import path_between
+from .port_faults import inactive_vlan_interface
+from .reasons import Evidence, possible_cause, root_cause, transient_cause
+from .shared_querier import explain_untagged_queries
+from .steps import Step
+from .subject import TracedDatagram, link_effect
+from .versions import describe_unsupported_queries
+from .vxlans import trace_loss_on_vxlan
 
 _DEFAULT_RESPONSE_S = 10.0
 """The default Query Response Interval, in seconds (RFC 2236 section 8.3, RFC 2710 section 7.3)."""

@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.explanation.network_state import (
-    DirectedLink,
-    NetworkState,
-    format_end,
-)
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.plan.types.impairment import Impairment, format_bandwidth, physical_link
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.phrases import format_time
+from .network_state import DirectedLink, NetworkState, format_end
 
 _MARGIN_S = 0.5
 """The time by which a frame can reach a queue before or after its scheduled time."""

@@ -5,14 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation.configured_names import with_port_names
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.reasons import sentences, with_chassis_names
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.explanation.trace import hops_between
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterQuorum
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
 from multicast_harness._internal.plan.types.model import Cast
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -21,6 +13,14 @@ from multicast_harness._internal.plan.workloads.quorum_rules import (
     find_block,
     quorum_config,
 )
+from ..observations.history import History
+from ..observations.model import ClusterQuorum
+from ..observations.phrases import format_time
+from .configured_names import with_port_names
+from .network_state import NetworkState
+from .reasons import sentences, with_chassis_names
+from .subject import TracedDatagram
+from .trace import hops_between
 
 _DEVICE_MESSAGE_BYTES = 64
 

@@ -13,10 +13,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.explanation.rules import in_brackets
+from .rules import in_brackets
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.explanation.network_state import NetworkState
+    from .network_state import NetworkState
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.observations.membership import INTERFACE_CHANGED
-from multicast_harness._internal.analysis.observations.phrases import count, format_time, names
 from multicast_harness._internal.plan.types.model import Cast, PlanStream
 from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
 from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
+from ..observations.membership import INTERFACE_CHANGED
+from ..observations.phrases import count, format_time, names
+from .subject import TracedDatagram
 
 
 def explain_not_reported(case: TracedDatagram) -> str:

@@ -9,23 +9,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.filters import explain_filtered_reports
-from multicast_harness._internal.analysis.explanation.hosts import trace_failed_header_check
-from multicast_harness._internal.analysis.explanation.network_state import DirectedLink, format_end
-from multicast_harness._internal.analysis.explanation.path import path_between, reverse_path
-from multicast_harness._internal.analysis.explanation.reasons import (
-    Evidence,
-    consequence,
-    possible_cause,
-    root_cause,
-)
-from multicast_harness._internal.analysis.explanation.routers import trace_missing_router_port
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram, link_effect
-from multicast_harness._internal.analysis.explanation.vxlans import trace_loss_on_vxlan
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, RelayTo
 from multicast_harness._internal.plan.types.model import End
+from . import rules
+from .filters import explain_filtered_reports
+from .hosts import trace_failed_header_check
+from .network_state import DirectedLink, format_end
+from .path import path_between, reverse_path
+from .reasons import Evidence, consequence, possible_cause, root_cause
+from .routers import trace_missing_router_port
+from .subject import TracedDatagram, link_effect
+from .vxlans import trace_loss_on_vxlan
 
 _RELAY_KEYS = ("relay_reports_to", "relay_records_to")
 

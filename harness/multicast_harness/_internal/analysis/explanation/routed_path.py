@@ -10,14 +10,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import permutations
 
-from multicast_harness._internal.analysis.explanation.firewalls import (
-    describe_programs,
-    drops_routed_datagram,
-)
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
 from multicast_harness._internal.plan.types.routing import stays_on_link
+from .firewalls import describe_programs, drops_routed_datagram
+from .model import Hop, HopKind
+from .subject import TracedDatagram
 
 _LOCAL_GROUPS = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
 _TTL = "RFC 1812 section 5.3.1"

@@ -9,30 +9,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.queriers import (
-    trace_never_queried,
-    trace_no_query_since,
-)
-from multicast_harness._internal.analysis.explanation.reasons import (
-    Evidence,
-    consequence,
-    root_cause,
-    transient_cause,
-)
-from multicast_harness._internal.analysis.explanation.shared_querier import (
-    explain_lost_election,
-    explain_pruning_without_queries,
-    explain_untagged_queries,
-)
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.explanation.versions import describe_unsupported_queries
-from multicast_harness._internal.analysis.observations.causes import in_brackets
-from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.causes import UNEXPLAINED, CauseKind
 from multicast_harness._internal.plan.types.model import ActionKind, End
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.causes import in_brackets
+from ..observations.model import Igmp, TableUpdate
+from ..observations.phrases import format_time
+from . import rules
+from .queriers import trace_never_queried, trace_no_query_since
+from .reasons import Evidence, consequence, root_cause, transient_cause
+from .shared_querier import explain_lost_election, explain_pruning_without_queries, explain_untagged_queries
+from .subject import TracedDatagram
+from .versions import describe_unsupported_queries
 
 
 def trace_missing_router_port(case: TracedDatagram, switch: str, port: str) -> Iterator[Evidence]:

@@ -9,12 +9,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.explanation.path import path_between
-from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.observations.model import Igmp
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.model import Igmp
+from ..observations.phrases import format_time
+from .path import path_between
+from .reasons import Evidence, root_cause
+from .subject import TracedDatagram
 
 _RULE = "mcast_vlan_snooping is off"
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX
 from multicast_harness._internal.plan.types.bonds import describe_failover
 from multicast_harness._internal.plan.types.model import (
@@ -15,6 +13,8 @@ from multicast_harness._internal.plan.types.model import (
     End,
     Plan,
 )
+from ..observations.history import History
+from ..observations.phrases import format_time
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

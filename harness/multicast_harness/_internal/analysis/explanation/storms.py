@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.path import path_between
-from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.storm_control import PortLimit
 from multicast_harness._internal.plan.types.model import Cast, End, PlanStream
+from . import rules
+from .path import path_between
+from .reasons import Evidence, root_cause
+from .subject import TracedDatagram
 
 
 def trace_storm_control(case: TracedDatagram, end: End) -> Evidence:

@@ -10,16 +10,6 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from multicast_harness._internal.analysis.explanation.bonds import headers_of, message_headers
-from multicast_harness._internal.analysis.explanation.live_ports import live_port_effect
-from multicast_harness._internal.analysis.explanation.model import Hop
-from multicast_harness._internal.analysis.explanation.network_state import DirectedLink, Frames, NetworkState
-from multicast_harness._internal.analysis.explanation.path import path_between
-from multicast_harness._internal.analysis.explanation.queues import queue_effect
-from multicast_harness._internal.analysis.explanation.steps import Step
-from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.switch_log import Tables
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import Packet, State
 from multicast_harness._internal.net.protocols.fragments import packet_sizes
@@ -31,6 +21,16 @@ from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.impairment import without_redundant_limits
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, End, PlanStream
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..observations.model import Igmp, TableUpdate
+from ..observations.phrases import format_time
+from ..observations.switch_log import Tables
+from .bonds import headers_of, message_headers
+from .live_ports import live_port_effect
+from .model import Hop
+from .network_state import DirectedLink, Frames, NetworkState
+from .path import path_between
+from .queues import queue_effect
+from .steps import Step
 
 HEADER_BYTES = {4: 28, 6: 48}
 """Combined size of the IP and UDP headers in bytes (RFC 791 section 3.1, RFC 8200 section 3, RFC 768)."""

@@ -13,33 +13,6 @@ from dataclasses import replace
 from ipaddress import ip_address
 from typing import assert_never
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.members import trace_missing_member
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.queriers import (
-    describe_querier_change,
-    response_time_s,
-    trace_never_queried,
-    trace_unrecognised_querier,
-)
-from multicast_harness._internal.analysis.explanation.reasons import (
-    Evidence,
-    cause_of_drop,
-    is_transient,
-    root_cause,
-    root_causes,
-    sentences,
-)
-from multicast_harness._internal.analysis.explanation.receiver_groups import (
-    explain_not_reported,
-    explain_not_wanted,
-)
-from multicast_harness._internal.analysis.explanation.routers import trace_missing_router_port
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.observations.causes import in_brackets
-from multicast_harness._internal.analysis.observations.model import TableUpdate
-from multicast_harness._internal.analysis.observations.phrases import count, format_time, names
-from multicast_harness._internal.analysis.observations.switch_log import Tables
 from multicast_harness._internal.net.protocols.causes import NO_CAUSE, CauseKind
 from multicast_harness._internal.net.protocols.dialect import never_pruned
 from multicast_harness._internal.net.protocols.effects import (
@@ -57,6 +30,23 @@ from multicast_harness._internal.net.wire.ethernet import multicast_mac
 from multicast_harness._internal.plan.types.model import PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..observations.causes import in_brackets
+from ..observations.model import TableUpdate
+from ..observations.phrases import count, format_time, names
+from ..observations.switch_log import Tables
+from . import rules
+from .members import trace_missing_member
+from .model import Hop, HopKind
+from .queriers import (
+    describe_querier_change,
+    response_time_s,
+    trace_never_queried,
+    trace_unrecognised_querier,
+)
+from .reasons import Evidence, cause_of_drop, is_transient, root_cause, root_causes, sentences
+from .receiver_groups import explain_not_reported, explain_not_wanted
+from .routers import trace_missing_router_port
+from .subject import TracedDatagram
 
 Finding = tuple[str, Iterator[Evidence], str]
 """A switch's forwarding decision as a tuple: its description, the reasons for it, and the cited rule."""

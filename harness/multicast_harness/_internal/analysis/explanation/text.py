@@ -10,9 +10,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.explanation.model import Explanation, Hop, HopKind
-from multicast_harness._internal.analysis.explanation.rules import in_brackets
-from multicast_harness._internal.analysis.observations.phrases import format_time
+from ..observations.phrases import format_time
+from .model import Explanation, Hop, HopKind
+from .rules import in_brackets
 
 _MARKERS = {True: "ok", False: "STOP", None: "LOSS"}
 _NOT_REACHED = "--"

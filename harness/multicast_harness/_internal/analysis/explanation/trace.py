@@ -12,49 +12,6 @@ from dataclasses import replace
 from itertools import product
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.explanation.bonds import describe_active_interface
-from multicast_harness._internal.analysis.explanation.changed_settings import CITATION_PREFIX
-from multicast_harness._internal.analysis.explanation.configured_names import (
-    with_configured_names,
-    with_port_names,
-)
-from multicast_harness._internal.analysis.explanation.filters import explain_partition, filter_hop
-from multicast_harness._internal.analysis.explanation.firewalls import describe_programs, trace_linux_state
-from multicast_harness._internal.analysis.explanation.hosts import receiver_hop, sender_hop
-from multicast_harness._internal.analysis.explanation.lab_hosts.findings import HOST_KINDS, with_host_findings
-from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage, passages
-from multicast_harness._internal.analysis.explanation.model import Explanation, Hop, HopKind
-from multicast_harness._internal.analysis.explanation.network_state import (
-    DirectedLink,
-    NetworkState,
-    format_end,
-)
-from multicast_harness._internal.analysis.explanation.path import own_links
-from multicast_harness._internal.analysis.explanation.port_faults import (
-    access_port,
-    port_vlans,
-    separating_faults,
-)
-from multicast_harness._internal.analysis.explanation.reasons import (
-    root_causes,
-    sentences,
-    with_chassis_names,
-)
-from multicast_harness._internal.analysis.explanation.receiver_groups import explain_not_wanted
-from multicast_harness._internal.analysis.explanation.routed_path import networks, router_hop
-from multicast_harness._internal.analysis.explanation.storms import trace_storm_control
-from multicast_harness._internal.analysis.explanation.subject import (
-    BridgeAssumption,
-    TracedDatagram,
-    link_effect,
-)
-from multicast_harness._internal.analysis.explanation.switches import switch_hop
-from multicast_harness._internal.analysis.explanation.vxlans import vxlan_hop, vxlan_of
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLink
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.observations.spans import intersect
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.device_names import chassis_of, is_cable
@@ -63,10 +20,34 @@ from multicast_harness._internal.plan.topology.bonds import HOST_PORT
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
 from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
+from ..observations.history import History
+from ..observations.model import ClusterLink
+from ..observations.phrases import format_time
+from ..observations.schedule import first_due
+from ..observations.spans import intersect
+from .bonds import describe_active_interface
+from .changed_settings import CITATION_PREFIX
+from .configured_names import with_configured_names, with_port_names
+from .filters import explain_partition, filter_hop
+from .firewalls import describe_programs, trace_linux_state
+from .hosts import receiver_hop, sender_hop
+from .lab_hosts.findings import HOST_KINDS, with_host_findings
+from .lab_hosts.passages import Passage, passages
+from .model import Explanation, Hop, HopKind
+from .network_state import DirectedLink, NetworkState, format_end
+from .path import own_links
+from .port_faults import access_port, port_vlans, separating_faults
+from .reasons import root_causes, sentences, with_chassis_names
+from .receiver_groups import explain_not_wanted
+from .routed_path import networks, router_hop
+from .storms import trace_storm_control
+from .subject import BridgeAssumption, TracedDatagram, link_effect
+from .switches import switch_hop
+from .vxlans import vxlan_hop, vxlan_of
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.explanation.knet import KnetTracer
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from .knet import KnetTracer
 
 NO_CAUSE = "The cause is unknown: according to the run's records, every hop forwards the datagram."
 _TAG = 4
@@ -227,7 +208,7 @@ def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
 
 
 def _knet_tracer(case: TracedDatagram, cluster: PlanCorosync) -> KnetTracer:
-    from multicast_harness._internal.analysis.explanation.knet import KnetTracer  # noqa: PLC0415  most plans have no cluster
+    from .knet import KnetTracer  # noqa: PLC0415  most plans have no cluster
 
     return KnetTracer(case, cluster)
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.explanation import rules
-from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from . import rules
+from .reasons import Evidence, root_cause
+from .subject import TracedDatagram
 
 
 def trace_unsupported_reports(case: TracedDatagram, switch: str, port: str) -> Iterator[Evidence]:

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation.firewalls import drops_datagram
-from multicast_harness._internal.analysis.explanation.hosts import explain_reverse_path_drop
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.reasons import Evidence, root_cause, sentences
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.plan.types.model import Cast, PlanVxlan
+from .firewalls import drops_datagram
+from .hosts import explain_reverse_path_drop
+from .model import Hop, HopKind
+from .reasons import Evidence, root_cause, sentences
+from .subject import TracedDatagram
 
 _BY_GROUP = "RFC 7348 section 4.2"
 

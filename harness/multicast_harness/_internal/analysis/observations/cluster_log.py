@@ -12,7 +12,15 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.model import (
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.outages import (
+    find_cluster_outages,
+    find_cluster_stops,
+    find_outages,
+    find_pauses,
+    is_running,
+)
+from .model import (
     ClusterFormed,
     ClusterLost,
     ClusterQuorum,
@@ -24,14 +32,6 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolRecord,
     ToolReplies,
     ToolRequests,
-)
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.outages import (
-    find_cluster_outages,
-    find_cluster_stops,
-    find_outages,
-    find_pauses,
-    is_running,
 )
 
 if TYPE_CHECKING:

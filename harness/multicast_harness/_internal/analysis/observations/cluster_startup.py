@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.plan.types.implementations import Made
+from .history import History
 
 
 def count_startup_messages(history: History, tool: int, sender: str, receiver: str) -> int:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.analysis.observations.model import ConnectionsProbed, NeighbourFault
+from .model import ConnectionsProbed, NeighbourFault
 
 _DIGITS = 6
 

@@ -10,10 +10,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.analysis.observations.cluster_log import ClusterLog, continue_numbers
-from multicast_harness._internal.analysis.observations.connection_log import ConnectionLog
-from multicast_harness._internal.analysis.observations.membership import MembershipLog
-from multicast_harness._internal.analysis.observations.model import (
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+from .cluster_log import ClusterLog, continue_numbers
+from .connection_log import ConnectionLog
+from .membership import MembershipLog
+from .model import (
     VIRTUAL_TIME_BUFFER_S,
     Arrived,
     ConnectionsProbed,
@@ -43,13 +45,11 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolRecord,
     UserspaceRouting,
 )
-from multicast_harness._internal.analysis.observations.probe_log import ToolLog
-from multicast_harness._internal.analysis.observations.program_log import ProgramLog
-from multicast_harness._internal.analysis.observations.schedule import first_due, near
-from multicast_harness._internal.analysis.observations.spans import Spans, normalise
-from multicast_harness._internal.analysis.observations.switch_log import SwitchLog
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
-from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+from .probe_log import ToolLog
+from .program_log import ProgramLog
+from .schedule import first_due, near
+from .spans import Spans, normalise
+from .switch_log import SwitchLog
 
 GUARD_REAL_S = 0.001
 """The real time, in seconds, that a frame needs to cross the lab.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable
 
-from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterMtu, ToolRecord
+from .model import ClusterLink, ClusterMtu, ToolRecord
 
 
 class KnetLog:

@@ -14,10 +14,10 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.analysis.observations.model import Membership
-from multicast_harness._internal.analysis.observations.schedule import due, near
-from multicast_harness._internal.analysis.observations.spans import Spans, normalise
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanStream
+from .model import Membership
+from .schedule import due, near
+from .spans import Spans, normalise
 
 INTERFACE_CHANGED = "interface changed"
 """The error of a ``Membership`` record for a socket that has joined on another interface than the current."""

@@ -5,15 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.analysis.observations.knet_log import KnetLog
-from multicast_harness._internal.analysis.observations.model import (
-    ToolEnded,
-    ToolRecord,
-    ToolReplies,
-    ToolRequests,
-    ToolStatistics,
-)
-from multicast_harness._internal.analysis.observations.spans import Spans, normalise, size
+from .knet_log import KnetLog
+from .model import ToolEnded, ToolRecord, ToolReplies, ToolRequests, ToolStatistics
+from .spans import Spans, normalise, size
 
 Key = tuple[int, str, str]
 """The lookup key for probe requests: the tool's number, the host name and the peer name."""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import TableUpdate
+from .history import History
+from .model import TableUpdate
 
 _SOLICITED_NODE = "ff02::1:ff"
 

@@ -8,16 +8,10 @@ import signal
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.analysis.observations.model import (
-    ProgramExited,
-    ProgramOutput,
-    ProgramRecord,
-    ProgramStarted,
-    StepExecuted,
-)
-from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.terminal import replace_unprintable, strip_sequences
 from multicast_harness._internal.text import count
+from .model import ProgramExited, ProgramOutput, ProgramRecord, ProgramStarted, StepExecuted
+from .phrases import format_time
 
 _WIDTH = 200
 _LAST_LINES = 8

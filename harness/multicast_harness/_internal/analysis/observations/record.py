@@ -17,8 +17,10 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
-from multicast_harness._internal.analysis.observations.causes import parse_cause
-from multicast_harness._internal.analysis.observations.model import (
+from multicast_harness._internal.errors import Problem, ScenarioError, write_error
+from multicast_harness._internal.net.protocols.causes import Cause
+from .causes import parse_cause
+from .model import (
     Arrived,
     ClusterFormed,
     ClusterLink,
@@ -61,9 +63,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolStatistics,
     UserspaceRouting,
 )
-from multicast_harness._internal.analysis.observations.stored_causes import stored_sentence
-from multicast_harness._internal.errors import Problem, ScenarioError, write_error
-from multicast_harness._internal.net.protocols.causes import Cause
+from .stored_causes import stored_sentence
 
 KINDS: dict[str, type[Record]] = {
     "started": Started,

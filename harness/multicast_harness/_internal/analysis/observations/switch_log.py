@@ -6,8 +6,8 @@ from bisect import bisect_right
 from collections.abc import Container, Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
 from multicast_harness._internal.plan.types.model import Plan
+from .model import Igmp, Mode, TableUpdate
 
 Event = TableUpdate | Mode | Igmp
 """An entry in a switch's log."""

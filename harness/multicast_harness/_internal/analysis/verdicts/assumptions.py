@@ -11,19 +11,6 @@ from functools import cached_property
 from ipaddress import ip_address
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLost
-from multicast_harness._internal.analysis.observations.program_groups import groups_of_programs
-from multicast_harness._internal.analysis.verdicts.crashes import merge_assumptions
-from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.paths import networks_until
-from multicast_harness._internal.analysis.verdicts.races.random_outcomes import RandomOutcomes
-from multicast_harness._internal.analysis.verdicts.reassembly import (
-    reassembly_assumptions,
-    tool_reassembly_assumptions,
-)
-from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
@@ -46,10 +33,20 @@ from multicast_harness._internal.plan.types.model import (
     Subject,
 )
 from multicast_harness._internal.plan.types.tools import PlanTool
+from ..observations.history import History
+from ..observations.model import ClusterLost
+from ..observations.program_groups import groups_of_programs
+from .crashes import merge_assumptions
+from .host_load import end_time_s
+from .model import Status, Verdict
+from .paths import networks_until
+from .races.random_outcomes import RandomOutcomes
+from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
+from .vendor_defaults import Domain, Evaluated
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.verdicts.races.cluster_races import ClusterRaces
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from .races.cluster_races import ClusterRaces
 
 _TOKEN_RETRANSMITS = 4.2
 """The number by which corosync divides its token timeout to obtain the token retransmission interval."""
@@ -91,7 +88,7 @@ class Selector:
             domains = [self._domain(evaluated, dialect.value) for dialect in Dialect]
             yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
         if tool is not None and tool.program == "corosync" and tool.made is not Made.SYSTEM:
-            from multicast_harness._internal.analysis.verdicts.races.cluster_races import ClusterRaces  # noqa: PLC0415  most plans have no cluster
+            from .races.cluster_races import ClusterRaces  # noqa: PLC0415  most plans have no cluster
 
             if tool.number not in self._races:
                 self._races[tool.number] = ClusterRaces(self._history, tool)

@@ -10,10 +10,10 @@ import math
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost
 from multicast_harness._internal.plan.types.outages import find_cluster_outages
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..observations.history import History
+from ..observations.model import ClusterFormed, ClusterLost
 
 Period = tuple[float, float]
 """A start time and an end time, in seconds."""

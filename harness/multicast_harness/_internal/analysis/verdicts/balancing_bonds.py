@@ -9,8 +9,6 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.plan.types.bonds import PlanBond
 from multicast_harness._internal.plan.types.model import (
     ActionKind,
@@ -23,6 +21,8 @@ from multicast_harness._internal.plan.types.model import (
     Subject,
 )
 from multicast_harness._internal.scenario.sections.bonds import BondMode
+from ..observations.history import History
+from .host_load import end_time_s
 
 
 def describe_unmodelled_balancing(history: History, expectation: Expectation) -> str:

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation.firewalls import drops_datagram
-from multicast_harness._internal.analysis.explanation.model import Explanation
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.explanation.trace import NO_CAUSE, explain
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.pairs import SilentSender, Violation
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from ..explanation.firewalls import drops_datagram
+from ..explanation.model import Explanation
+from ..explanation.network_state import NetworkState
+from ..explanation.subject import TracedDatagram
+from ..explanation.trace import NO_CAUSE, explain
+from ..observations.history import History
+from .pairs import SilentSender, Violation
 
 
 def explain_violation(history: History, first: Violation) -> Explanation:

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation import Explanation
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ToolEnded
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.crashes import quote_exit
-from multicast_harness._internal.analysis.verdicts.delivery import LOST
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, ExpectCluster
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..explanation import Explanation
+from ..observations.history import History
+from ..observations.model import ToolEnded
+from ..observations.schedule import first_due
+from . import phrases
+from .crashes import quote_exit
+from .delivery import LOST
+from .finding import Finding
+from .model import Status
+from .pairs import Pair, Violation
 
 _STOPPED = "lost in an established ring"
 _POWER_VERBS = {
@@ -265,14 +265,14 @@ def is_dropped(history: History, lost: Violation) -> bool:
 
 
 def _trace(history: History, lost: Violation) -> Explanation:
-    from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  only needed for failures
+    from ..explanation import explain  # noqa: PLC0415  only needed for failures
 
     return explain(history, lost.pair.stream, lost.pair.sender, lost.pair.receiver, lost.at_s)
 
 
 def _link_failure(history: History, cluster: PlanCorosync, expectation: ExpectCluster) -> str:
     """Explain the kronosnet link failure that disturbed the ring, even if Totem lost no message."""
-    from multicast_harness._internal.analysis.explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
+    from ..explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
 
     from_s = expectation.since_s - cluster.token_s if expectation.new_rings is not None else 0.0
     return explain_link_failure(history, cluster, from_s, expectation.at_s)
@@ -290,7 +290,7 @@ def _quorum_cause(history: History, expectation: ExpectCluster, cluster: PlanCor
     found = _quorate(history, cluster, at_s)
     wrong = [node for node in expectation.quorate if node not in found]
     wrong += [node for node in found if node not in expectation.quorate]
-    from multicast_harness._internal.analysis.explanation.quorum import explain_quorum  # noqa: PLC0415  only needed for failures
+    from ..explanation.quorum import explain_quorum  # noqa: PLC0415  only needed for failures
 
     current = history.clusters.as_configured(cluster, at_s)
     return explain_quorum(history, current, wrong[0], at_s) if wrong else ""

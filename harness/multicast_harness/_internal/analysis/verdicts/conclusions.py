@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from enum import Enum, auto
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Selection
+from . import phrases
+from .pairs import Pair, Selection
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.analysis.verdicts.pairs import Violation
+    from .pairs import Violation
 
 
 class _Pattern(Enum):

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.plan.types.connections import PlanConnections
 from multicast_harness._internal.plan.types.model import ExpectConnections
+from ..observations.history import History
+from . import phrases
+from .finding import Finding
+from .model import Status
 
 
 def evaluate_connections(history: History, expectation: ExpectConnections) -> Finding:
@@ -56,6 +56,6 @@ def _describe(pairs: list[tuple[str, str]], verb: str) -> list[str]:
 
 
 def _cause(history: History, entry: PlanConnections, pair: tuple[str, str], at_s: float) -> str:
-    from multicast_harness._internal.analysis.explanation.connections import explain_connection  # noqa: PLC0415  only for failures
+    from ..explanation.connections import explain_connection  # noqa: PLC0415  only for failures
 
     return explain_connection(history, entry, pair, at_s)

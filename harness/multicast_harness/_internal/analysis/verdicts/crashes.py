@@ -13,17 +13,12 @@ import math
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
-    ClusterFormed,
-    ClusterStartFailed,
-    ToolCrashed,
-    ToolEnded,
-)
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.program_log import format_status
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.types.tools import PlanTool
+from ..observations.history import History
+from ..observations.model import ClusterFormed, ClusterStartFailed, ToolCrashed, ToolEnded
+from ..observations.phrases import format_time
+from ..observations.program_log import format_status
 
 RING_MERGE = "ring-merge"
 """The ``subject`` parameter of the assumption that corosync does not abort in a merge."""

@@ -9,25 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.spans import intersect
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.finding import (
-    Finding,
-    compose,
-    describe_unevaluated_hosts,
-    finding_without_data,
-    rejected_by_kernel,
-)
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.pairs import (
-    Pair,
-    Selection,
-    Violation,
-    select,
-    since_leave,
-)
 from multicast_harness._internal.plan.types.model import Audience, ExpectDelivery, ExpectMatrix
+from ..observations.history import History
+from ..observations.spans import intersect
+from . import phrases
+from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data, rejected_by_kernel
+from .model import Status
+from .pairs import Pair, Selection, Violation, select, since_leave
 
 _ROUNDING = 1e-9
 LOST, ARRIVED = "lost", "delivered"

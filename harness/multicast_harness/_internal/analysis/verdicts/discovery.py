@@ -8,13 +8,13 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation
 from multicast_harness._internal.plan.types.model import Cast, ExpectFound
 from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+from ..observations.history import History
+from . import phrases
+from .finding import Finding
+from .model import Status
+from .pairs import Pair, Violation
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,19 +10,6 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.availability import (
-    SETTLING_S,
-    Availability,
-    Pause,
-    Period,
-    clipped,
-    gaps,
-    merged,
-)
-from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
-from multicast_harness._internal.analysis.verdicts.resets import observed_fencing
 from multicast_harness._internal.plan.types.fencing import (
     DEVICE_FEED_S,
     SBD_TIMEOUT_FACTOR,
@@ -31,6 +18,11 @@ from multicast_harness._internal.plan.types.fencing import (
 )
 from multicast_harness._internal.plan.types.outages import find_outages
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..observations.history import History
+from . import phrases
+from .availability import SETTLING_S, Availability, Pause, Period, clipped, gaps, merged
+from .model import FencingState, NodeFencing
+from .resets import observed_fencing
 
 _RACE_S = 5.0
 """The head start that a node needs to be certain of winning a fencing race, even with a slow fence device."""

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.conclusions import delivery_conclusion
-from multicast_harness._internal.analysis.verdicts.model import Matrix, NodeFencing, Reception, Status
-from multicast_harness._internal.analysis.verdicts.pairs import Selection, SilentSender, Violation
 from multicast_harness._internal.plan.types.model import Audience, Subject
+from . import phrases
+from .conclusions import delivery_conclusion
+from .model import Matrix, NodeFencing, Reception, Status
+from .pairs import Selection, SilentSender, Violation
 
 _AUDIENCES = {
     Audience.MEMBERS: "the group has no members other than the sender",

@@ -19,9 +19,6 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import assert_never
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
-from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.plan.types.model import (
     Expectation,
     ExpectCluster,
@@ -39,6 +36,9 @@ from multicast_harness._internal.plan.types.model import (
     ExpectTables,
     Subject,
 )
+from ..observations.history import History
+from ..observations.model import HostDisturbance
+from . import phrases
 
 _QUEUES = {"backlog": "netdev backlog"}
 _HARMLESS = ("capture", "late")

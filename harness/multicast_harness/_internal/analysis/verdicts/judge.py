@@ -11,40 +11,6 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import assert_never
 
-from multicast_harness._internal.analysis.explanation import Explanation
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Record, TableUpdate
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.balancing_bonds import describe_unmodelled_balancing
-from multicast_harness._internal.analysis.verdicts.connections import evaluate_connections
-from multicast_harness._internal.analysis.verdicts.crashes import describe_crashes
-from multicast_harness._internal.analysis.verdicts.delivery import evaluate_delivery, evaluate_matrix
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.host_load import (
-    describe_aborts,
-    describe_queue_overflow,
-    describe_token_timeout,
-    end_time_s,
-    longest_delay_s,
-    losses,
-    relax_timing,
-    scheduling_delay,
-)
-from multicast_harness._internal.analysis.verdicts.load import evaluate_load
-from multicast_harness._internal.analysis.verdicts.model import (
-    Matrix,
-    OffendingDatagram,
-    Reception,
-    Status,
-    Verdict,
-)
-from multicast_harness._internal.analysis.verdicts.pairs import Violation
-from multicast_harness._internal.analysis.verdicts.queries import evaluate_queries
-from multicast_harness._internal.analysis.verdicts.reports import evaluate_report
-from multicast_harness._internal.analysis.verdicts.silence import evaluate_silence
-from multicast_harness._internal.analysis.verdicts.stalls import describe_cluster_stall
-from multicast_harness._internal.analysis.verdicts.switch_tables import evaluate_tables, evaluated_protocols
-from multicast_harness._internal.analysis.verdicts.timing import evaluate_recovery, evaluate_stop
 from multicast_harness._internal.plan.types.model import (
     Expectation,
     ExpectCluster,
@@ -62,6 +28,34 @@ from multicast_harness._internal.plan.types.model import (
     ExpectTables,
     Plan,
 )
+from ..explanation import Explanation
+from ..observations.history import History
+from ..observations.model import Record, TableUpdate
+from . import phrases
+from .balancing_bonds import describe_unmodelled_balancing
+from .connections import evaluate_connections
+from .crashes import describe_crashes
+from .delivery import evaluate_delivery, evaluate_matrix
+from .finding import Finding
+from .host_load import (
+    describe_aborts,
+    describe_queue_overflow,
+    describe_token_timeout,
+    end_time_s,
+    longest_delay_s,
+    losses,
+    relax_timing,
+    scheduling_delay,
+)
+from .load import evaluate_load
+from .model import Matrix, OffendingDatagram, Reception, Status, Verdict
+from .pairs import Violation
+from .queries import evaluate_queries
+from .reports import evaluate_report
+from .silence import evaluate_silence
+from .stalls import describe_cluster_stall
+from .switch_tables import evaluate_tables, evaluated_protocols
+from .timing import evaluate_recovery, evaluate_stop
 
 __all__ = [
     "Matrix",
@@ -87,7 +81,7 @@ def judge(
 def judge_history(history: History, expectations: Sequence[Expectation]) -> tuple[Verdict, ...]:
     """Evaluate expectations in order against an existing ``History``."""
     verdicts = tuple(_verdict(history, expectation) for expectation in expectations)
-    from multicast_harness._internal.analysis.verdicts.assumptions import Selector  # noqa: PLC0415  many commands evaluate nothing
+    from .assumptions import Selector  # noqa: PLC0415  many commands evaluate nothing
 
     selector = Selector(history)
     return tuple(selector.with_assumptions(verdict) for verdict in verdicts)
@@ -121,11 +115,11 @@ def _verdict(history: History, expectation: Expectation) -> Verdict:
     first, cause = finding.first, finding.cause
     explanation: Explanation | None = None
     if finding.rejected is not None:
-        from multicast_harness._internal.analysis.verdicts.causes import explain_rejection  # noqa: PLC0415  only needed for failures
+        from .causes import explain_rejection  # noqa: PLC0415  only needed for failures
 
         cause = f"{explain_rejection(history, finding.rejected)} {cause}".lstrip()
     if first is not None:
-        from multicast_harness._internal.analysis.verdicts.causes import combine_causes, explain_violation  # noqa: PLC0415
+        from .causes import combine_causes, explain_violation  # noqa: PLC0415
 
         explanation = explain_violation(history, first)
         cause = combine_causes(explanation, cause)
@@ -172,17 +166,17 @@ def _find(  # noqa: C901, PLR0911, PLR0912  one return per kind of expectation
         case ExpectReport():
             return evaluate_report(history, expectation, slack_s)
         case ExpectCluster():
-            from multicast_harness._internal.analysis.verdicts.outages import evaluate_with_outages  # noqa: PLC0415  most plans have no cluster
+            from .outages import evaluate_with_outages  # noqa: PLC0415  most plans have no cluster
 
             return evaluate_with_outages(history, expectation, slack_s)
         case ExpectConnections():
             return evaluate_connections(history, expectation)
         case ExpectProgram():
-            from multicast_harness._internal.analysis.verdicts.programs import evaluate_program  # noqa: PLC0415  most plans have no programs
+            from .programs import evaluate_program  # noqa: PLC0415  most plans have no programs
 
             return evaluate_program(history, expectation, slack_s)
         case ExpectFound():
-            from multicast_harness._internal.analysis.verdicts.discovery import evaluate_discovery  # noqa: PLC0415  most plans have no discovery
+            from .discovery import evaluate_discovery  # noqa: PLC0415  most plans have no discovery
 
             return evaluate_discovery(history, expectation, slack_s)
         case _:

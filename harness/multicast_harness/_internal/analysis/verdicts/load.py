@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.delivery import arrived, lost
-from multicast_harness._internal.analysis.verdicts.finding import (
-    Finding,
-    compose,
-    describe_unevaluated_hosts,
-    finding_without_data,
-)
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation, select
 from multicast_harness._internal.plan.types.model import ExpectLoad
+from ..observations.history import History
+from . import phrases
+from .delivery import arrived, lost
+from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data
+from .pairs import Pair, Violation, select
 
 _ROUNDING = 1e-9
 

@@ -6,19 +6,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import combinations
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.availability import Availability
-from multicast_harness._internal.analysis.verdicts.clusters import (
-    describe_power_steps,
-    evaluate_cluster,
-    expected_cluster,
-    is_dropped,
-    with_failing_path,
-)
-from multicast_harness._internal.analysis.verdicts.delivery import LOST
-from multicast_harness._internal.analysis.verdicts.fencing import (
+from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectCluster
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..observations.history import History
+from ..observations.schedule import first_due
+from . import phrases
+from .availability import Availability
+from .clusters import describe_power_steps, evaluate_cluster, expected_cluster, is_dropped, with_failing_path
+from .delivery import LOST
+from .fencing import (
     ClusterAssessment,
     assess_cluster,
     describe_conflict,
@@ -26,18 +22,10 @@ from multicast_harness._internal.analysis.verdicts.fencing import (
     format_length,
     severity,
 )
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing, Status
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation
-from multicast_harness._internal.analysis.verdicts.redundancy import (
-    describe_down_links,
-    down_links,
-    has_link_records,
-    uses_links,
-    without_device_vote,
-)
-from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectCluster
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from .finding import Finding
+from .model import FencingState, NodeFencing, Status
+from .pairs import Pair, Violation
+from .redundancy import describe_down_links, down_links, has_link_records, uses_links, without_device_vote
 
 STALL_S = 30.0
 """The minimum delivery pause for a ring to count as stalled even though its membership is unchanged."""
@@ -77,7 +65,7 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
         plan.linux_hosts or any(host.firewall for host in plan.hosts)
     ):
         return finding
-    from multicast_harness._internal.analysis.verdicts.own_token import explain_own_token  # noqa: PLC0415  only needed for failures
+    from .own_token import explain_own_token  # noqa: PLC0415  only needed for failures
 
     own_token = explain_own_token(history, expected_cluster(history, expectation), expectation.at_s)
     return replace(finding, cause=f"{finding.cause} {own_token}".strip())
@@ -114,7 +102,7 @@ def _evaluate_parts(history: History, expectation: ExpectCluster, slack_s: float
     first = None if excess is None else _cause(history, cluster, excess)
     cause = ""
     if excess is not None and (first is None or not is_dropped(history, first)):
-        from multicast_harness._internal.analysis.explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
+        from ..explanation.trace import explain_link_failure  # noqa: PLC0415  only needed for failures
 
         cause = explain_link_failure(history, cluster, excess.from_s - 3 * cluster.token_s, expectation.at_s)
         cause = cause or describe_power_steps(history, cluster, expectation)
@@ -133,7 +121,7 @@ def _evaluate_parts(history: History, expectation: ExpectCluster, slack_s: float
 
 def _why_so_long(history: History, cluster: PlanCorosync, failed: list[Check]) -> str:
     """Explain which timers prolong an excessive outage, and why a fenced node has no quorum."""
-    from multicast_harness._internal.analysis.explanation import outage_reasons  # noqa: PLC0415  only needed for failures
+    from ..explanation import outage_reasons  # noqa: PLC0415  only needed for failures
 
     check = [check for check in failed if check.is_excess][-1]  # fencing matters more than a pause
     pauses = Availability(history, cluster).pauses_between(check.from_s, check.until_s)
@@ -179,7 +167,7 @@ def _device_vote(
     check = Check(status=Status.PASSED, expected="" if is_expected is None else wanted)
     running = (node for node in cluster.hosts if history.clusters.is_running(node, at_s))
     if nodes := without_device_vote(history, cluster, at_s):
-        from multicast_harness._internal.analysis.explanation.quorum import explain_device_vote  # noqa: PLC0415  most devices vote
+        from ..explanation.quorum import explain_device_vote  # noqa: PLC0415  most devices vote
 
         current = history.clusters.as_configured(cluster, at_s)
         got = f"the quorum device gives no vote to {phrases.listed(nodes)}"
@@ -242,7 +230,7 @@ def _links(history: History, cluster: PlanCorosync, at_s: float, slack_s: float)
     if are_up_within(history.guard_s):
         got = f"{got}, but a link changed too close to that time for a reliable result"
         return replace(check, status=Status.INCONCLUSIVE, got=got)
-    from multicast_harness._internal.analysis.explanation.trace import explain_down_link  # noqa: PLC0415  only needed for failures
+    from ..explanation.trace import explain_down_link  # noqa: PLC0415  only needed for failures
 
     first = {item.link: item for item in reversed(down)}
     causes = (

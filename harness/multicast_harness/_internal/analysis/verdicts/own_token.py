@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, State
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
@@ -16,6 +15,7 @@ from multicast_harness._internal.plan.router_rules import RouterFirewall, comman
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
+from ..observations.history import History
 
 _HOPS = 64
 

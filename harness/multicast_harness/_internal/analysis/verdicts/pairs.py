@@ -17,16 +17,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import assert_never
 
-from multicast_harness._internal.analysis.observations.history import Flow, History
-from multicast_harness._internal.analysis.observations.schedule import due
-from multicast_harness._internal.analysis.observations.spans import (
-    Spans,
-    intersect,
-    normalise,
-    size,
-    subtract,
-)
 from multicast_harness._internal.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
+from ..observations.history import Flow, History
+from ..observations.schedule import due
+from ..observations.spans import Spans, intersect, normalise, size, subtract
 
 Part = tuple[bytes | bytearray, int, int]
 """An array of delivery counts, indexed by datagram number, with the start and end of the range to evaluate.

@@ -7,24 +7,14 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import islice
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
-    KILLED_BY_RESET,
-    ProgramExited,
-    ProgramOutput,
-)
-from multicast_harness._internal.analysis.observations.phrases import format_time, names
-from multicast_harness._internal.analysis.observations.program_log import (
-    Execution,
-    describe_activity,
-    find_output,
-    format_output,
-    format_status,
-)
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.plan.types.model import ActionKind, ExpectProgram
 from multicast_harness._internal.plan.types.programs import ProgramCheck, ProgramOperation
+from ..observations.history import History
+from ..observations.model import KILLED_BY_RESET, ProgramExited, ProgramOutput
+from ..observations.phrases import format_time, names
+from ..observations.program_log import Execution, describe_activity, find_output, format_output, format_status
+from .finding import Finding
+from .model import Status
 
 _Result = tuple[Status, str]
 """The status for one host, and a verb phrase whose subject is the program."""

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from multicast_harness._internal.analysis.explanation.network_state import NetworkState
-from multicast_harness._internal.analysis.explanation.reasons import sentences
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Queried
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.plan.types.model import ExpectQueries
+from ..explanation.network_state import NetworkState
+from ..explanation.reasons import sentences
+from ..observations.history import History
+from ..observations.model import Queried
+from . import phrases
+from .finding import Finding
+from .model import Status
 
 
 def evaluate_queries(history: History, expectation: ExpectQueries, slack_s: float = 0.0) -> Finding:
@@ -65,7 +65,7 @@ def _cause(history: History, expectation: ExpectQueries, hosts: Sequence[str]) -
     """
     if expectation.group or not expectation.count[0]:
         return ""
-    from multicast_harness._internal.analysis.explanation.missing_queries import explain_missing_queries  # noqa: PLC0415  only for failures
+    from ..explanation.missing_queries import explain_missing_queries  # noqa: PLC0415  only for failures
 
     scene = NetworkState(history, expectation.until_s)
     reasons = (

@@ -11,7 +11,6 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.fragments import (
     QUEUE_BYTES,
@@ -24,6 +23,7 @@ from multicast_harness._internal.net.protocols.fragments import (
 from multicast_harness._internal.plan.fragmented_flows import FragmentedFlow
 from multicast_harness._internal.plan.types.model import Audience, Plan, Subject
 from multicast_harness._internal.plan.types.tools import PlanTool
+from ..observations.history import History
 
 _CRITICAL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """The margin allows for other random losses, and for drivers with somewhat larger buffers."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from itertools import permutations
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.corosync_fields import NodeConfiguration
 from multicast_harness._internal.site.cluster import Transport
+from ..observations.history import History
+from . import phrases
 
 _MAX_GROUPS = 3
 

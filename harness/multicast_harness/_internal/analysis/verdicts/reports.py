@@ -11,16 +11,16 @@ import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.cluster_startup import count_startup_messages
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.probe_log import PeerAnswers
-from multicast_harness._internal.analysis.observations.spans import Spans, subtract
-from multicast_harness._internal.analysis.verdicts import model, phrases
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import Matrix, Status
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation
 from multicast_harness._internal.plan.types.model import Cast, ExpectReport, PlanStream
 from multicast_harness._internal.plan.types.tools import PlanTool
+from ..observations.cluster_startup import count_startup_messages
+from ..observations.history import History
+from ..observations.probe_log import PeerAnswers
+from ..observations.spans import Spans, subtract
+from . import model, phrases
+from .finding import Finding
+from .model import Matrix, Status
+from .pairs import Pair, Violation
 
 _ROUNDING = 1e-9
 

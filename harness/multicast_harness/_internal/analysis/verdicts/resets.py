@@ -5,11 +5,11 @@ A reset is a fact. The absence of a reset counts only if the software had starte
 
 from __future__ import annotations
 
-from multicast_harness._internal.analysis.observations.model import NodeReset
-from multicast_harness._internal.analysis.observations.phrases import describe_reset, format_time
-from multicast_harness._internal.analysis.verdicts.availability import Availability, Period
-from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
+from ..observations.model import NodeReset
+from ..observations.phrases import describe_reset, format_time
+from .availability import Availability, Period
+from .model import FencingState, NodeFencing
 
 
 def observed_fencing(

@@ -10,17 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.observations.spans import Spans, intersect, normalise, subtract
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.finding import (
-    Finding,
-    compose,
-    describe_unevaluated_hosts,
-    finding_without_data,
-)
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Violation, select, since_leave
 from multicast_harness._internal.plan.types.model import (
     UNBOUNDED,
     Audience,
@@ -29,6 +18,12 @@ from multicast_harness._internal.plan.types.model import (
     PlanStream,
     Subject,
 )
+from ..observations.history import History
+from ..observations.schedule import first_due
+from ..observations.spans import Spans, intersect, normalise, subtract
+from . import phrases
+from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data
+from .pairs import Pair, Violation, select, since_leave
 
 _ROUNDING_S = 1e-6
 _TICKS = 1_000_000

@@ -6,9 +6,9 @@ import math
 from collections.abc import Iterable
 from itertools import pairwise
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import LOGGED_PAUSE, HostDisturbance
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters, runs_real_programs
+from ..observations.history import History
+from ..observations.model import LOGGED_PAUSE, HostDisturbance
 
 MIN_STALL_S = 0.25
 """The real time from which a delay counts as a stall. Shorter delays are typical of a busy host."""

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.switch_log import protocol_of
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.finding import Finding
-from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.types.model import ExpectTables
+from ..observations.history import History
+from ..observations.switch_log import protocol_of
+from . import phrases
+from .finding import Finding
+from .model import Status
 
 _PREFIXES = {Dialect.IGMP: "", Dialect.MLD: "MLD "}
 """The prefix that is added to the names of snooping tables in messages, for each protocol."""

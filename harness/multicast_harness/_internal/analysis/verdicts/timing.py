@@ -12,18 +12,13 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.schedule import first_due
-from multicast_harness._internal.analysis.verdicts import phrases
-from multicast_harness._internal.analysis.verdicts.delivery import LOST
-from multicast_harness._internal.analysis.verdicts.finding import (
-    Finding,
-    compose,
-    describe_unevaluated_hosts,
-    finding_without_data,
-)
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, Selection, Violation, select
 from multicast_harness._internal.plan.types.model import ExpectHeal, ExpectStop
+from ..observations.history import History
+from ..observations.schedule import first_due
+from . import phrases
+from .delivery import LOST
+from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data
+from .pairs import Pair, Selection, Violation, select
 
 _SAME_S = 1e-9
 _NEVER = "never arrived"

@@ -16,13 +16,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.paths import (
-    egress_ports,
-    networks_until,
-    reachable_switches,
-)
-from multicast_harness._internal.analysis.verdicts.switch_activity import Activity, replay
 from multicast_harness._internal.net.protocols.dialect import (
     Dialect,
     is_link_local_group,
@@ -37,6 +30,9 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.pim import Hello
 from multicast_harness._internal.plan.types.model import Action, ActionKind, PlanHost, PlanStream
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..observations.history import History
+from .paths import egress_ports, networks_until, reachable_switches
+from .switch_activity import Activity, replay
 
 _SMALL_TABLE = 100
 """A lower bound on the number of multicast groups that a snooping table can hold.
@@ -327,7 +323,7 @@ class Domain:
             ]
         if not filtered:
             return False
-        from multicast_harness._internal.analysis.verdicts.membership_filters import is_filtered  # noqa: PLC0415  most plans have no filters
+        from .membership_filters import is_filtered  # noqa: PLC0415  most plans have no filters
 
         return any(
             is_filtered(network, host, group, queriers) for network, host in filtered for group in self.groups

@@ -13,32 +13,6 @@ from itertools import islice
 from pathlib import Path
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.outcome import (
-    TIMESTAMP_S,
-    IncidentOutcome,
-    ReplayClock,
-    on_clock,
-)
-from multicast_harness._internal.case.incident.patterns import (
-    describe_difference,
-    logged_pattern,
-    replayed_pattern,
-)
-from multicast_harness._internal.case.incident.remedies import (
-    RemedyTrial,
-    explain_token_limit,
-    list_remedies,
-)
-from multicast_harness._internal.case.incident.runs import (
-    NoClusterError,
-    ReplayRun,
-    ReplaySetup,
-    predict_setup,
-    run_setup,
-    start_setup,
-)
-from multicast_harness._internal.case.incident.script import Script
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.health.comparison import Aspect, Property
@@ -48,6 +22,12 @@ from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.scenario.source import Data
 from multicast_harness._internal.search.audit.model import RemedyKind
 from multicast_harness._internal.testing.trial import OnProgress, TimedBatch
+from .network import ReplayNetwork
+from .outcome import TIMESTAMP_S, IncidentOutcome, ReplayClock, on_clock
+from .patterns import describe_difference, logged_pattern, replayed_pattern
+from .remedies import RemedyTrial, explain_token_limit, list_remedies
+from .runs import NoClusterError, ReplayRun, ReplaySetup, predict_setup, run_setup, start_setup
+from .script import Script
 
 _MAX_SCRIPTS = 12
 """Bounds the search by its work rather than by time, so that every host gets the same result."""

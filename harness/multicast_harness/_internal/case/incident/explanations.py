@@ -7,18 +7,6 @@ from dataclasses import replace
 from itertools import chain
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.outcome import TIMESTAMP_S, IncidentOutcome
-from multicast_harness._internal.case.incident.script import (
-    LOGGED,
-    MIN_LENGTH_S,
-    Episode,
-    Instant,
-    Script,
-    Transfer,
-    link_failure,
-)
-from multicast_harness._internal.case.presentation.content import IncidentFactor
 from multicast_harness._internal.facts.text import format_duration
 from multicast_harness._internal.facts.triggers import Fit, Trigger, TriggerKind
 from multicast_harness._internal.replica.hypotheses import CableFaults, Hypothesis, HypothesisKind
@@ -27,6 +15,10 @@ from multicast_harness._internal.search.audit.failures import Wire
 from multicast_harness._internal.search.audit.model import Failure, FailureKind
 from multicast_harness._internal.search.audit.returns import recovery_steps
 from multicast_harness._internal.terminal import replace_unprintable
+from ..presentation.content import IncidentFactor
+from .network import ReplayNetwork
+from .outcome import TIMESTAMP_S, IncidentOutcome
+from .script import LOGGED, MIN_LENGTH_S, Episode, Instant, Script, Transfer, link_failure
 
 T = TriggerKind
 _TEXTS = {

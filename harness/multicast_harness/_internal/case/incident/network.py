@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import chain
 
-from multicast_harness._internal.case.forecast import node_name
 from multicast_harness._internal.diagnosis.traffic import Traffic
 from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink_at
 from multicast_harness._internal.ingest.draft.progress import named_switches
@@ -18,6 +17,7 @@ from multicast_harness._internal.search.audit.returns import blocking_ports
 from multicast_harness._internal.search.audit.site import AuditedNetwork
 from multicast_harness._internal.site.names import match_device_name, match_port_name
 from multicast_harness._internal.testing.trial import Edit
+from ..forecast import node_name
 
 
 class ReplayNetwork:

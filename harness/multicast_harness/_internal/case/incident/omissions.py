@@ -14,7 +14,6 @@ from itertools import pairwise
 from socket import IPPROTO_TCP
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.case.incident.remedies import RemedyTrial
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.topics.hosts.host_paths import cluster_paths
 from multicast_harness._internal.errors import HarnessError
@@ -33,6 +32,7 @@ from multicast_harness._internal.search.audit.model import RemedyKind
 from multicast_harness._internal.search.fix.firewall_candidates import filtering_tables
 from multicast_harness._internal.site.firewall import may_drop
 from multicast_harness._internal.site.names import match_device_name
+from .remedies import RemedyTrial
 
 _RECOVERY_OPTIONS = re.compile(
     r"\.neigh\..*(?:time|solicit)|evict_nocarrier|with_linkdown|drop_gratuitous_arp|drop_unsolicited_na"

@@ -11,8 +11,6 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost, Record
 from multicast_harness._internal.analysis.verdicts.availability import Availability
 from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.selection import FENCING_EVENTS
 from multicast_harness._internal.diagnosis.incidents.scope import departures, race_winners
 from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
 from multicast_harness._internal.diagnosis.incidents.types import Incident, Timeline
@@ -22,6 +20,8 @@ from multicast_harness._internal.health.comparison import Aspect, Property, Span
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.search.audit.model import Impact
+from .network import ReplayNetwork
+from .selection import FENCING_EVENTS
 
 TIMESTAMP_S = 1.0
 """The resolution of the timestamps in a log."""

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from itertools import combinations
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.outcome import TIMESTAMP_S, IncidentOutcome
 from multicast_harness._internal.health.comparison import Aspect, HealthPattern, Property, Span
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from .network import ReplayNetwork
+from .outcome import TIMESTAMP_S, IncidentOutcome
 
 _MULTICAST = Property(Aspect.GROUP)
 _SUBJECTS = {

@@ -8,11 +8,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.outcome import IncidentOutcome
-from multicast_harness._internal.case.incident.runs import ReplayRun, ReplaySetup
-from multicast_harness._internal.case.incident.script import PRIORITY_DSCP
-from multicast_harness._internal.case.presentation.content import IncidentFactor
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
 from multicast_harness._internal.plan.types.fencing import FencingKind
@@ -20,6 +15,11 @@ from multicast_harness._internal.search.audit.model import FailureKind, RemedyKi
 from multicast_harness._internal.search.audit.remedies import Adviser, Candidate
 from multicast_harness._internal.search.fix.cluster_candidates import permitted_tokens
 from multicast_harness._internal.search.fix.firewall_candidates import accept_port
+from ..presentation.content import IncidentFactor
+from .network import ReplayNetwork
+from .outcome import IncidentOutcome
+from .runs import ReplayRun, ReplaySetup
+from .script import PRIORITY_DSCP
 
 R = RemedyKind
 _ROUND_TOKENS_S = (5, 10, 20)

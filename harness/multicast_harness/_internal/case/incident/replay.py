@@ -6,20 +6,6 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.case.forecast import load_draft, without_guessed_snooping
-from multicast_harness._internal.case.incident.experiment import ReplayExperiment
-from multicast_harness._internal.case.incident.explanations import Explanations, describe_trigger
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.outcome import (
-    IncidentOutcome,
-    ReplayClock,
-    logged_outcome,
-)
-from multicast_harness._internal.case.incident.result import Replay, describe_experiment
-from multicast_harness._internal.case.incident.selection import has_probable_cause
-from multicast_harness._internal.case.lab_errors import describe_error
-from multicast_harness._internal.case.presentation.content import IncidentFactor, IncidentReport, ReplayStatus
-from multicast_harness._internal.case.reading import Reading
 from multicast_harness._internal.diagnosis.incidents.reboots import (
     concurrent_absences,
     find_vote_shortage,
@@ -43,6 +29,16 @@ from multicast_harness._internal.testing.trial import (
     TimeLimitError,
     fencing_section,
 )
+from ..forecast import load_draft, without_guessed_snooping
+from ..lab_errors import describe_error
+from ..presentation.content import IncidentFactor, IncidentReport, ReplayStatus
+from ..reading import Reading
+from .experiment import ReplayExperiment
+from .explanations import Explanations, describe_trigger
+from .network import ReplayNetwork
+from .outcome import IncidentOutcome, ReplayClock, logged_outcome
+from .result import Replay, describe_experiment
+from .selection import has_probable_cause
 
 _PREDICTION = "This is a prediction, because {}."
 _TIME_FACTOR = 24

@@ -6,26 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.case.change import patch_steps, with_applied_change
-from multicast_harness._internal.case.incident.experiment import ReplayExperiment
-from multicast_harness._internal.case.incident.omissions import find_omissions
-from multicast_harness._internal.case.incident.remedies import (
-    RemedyTrial,
-    find_weakness,
-    remedy_settings,
-)
-from multicast_harness._internal.case.incident.runs import MODEL, ReplayRun
-from multicast_harness._internal.case.incident.script import LOGGED
-from multicast_harness._internal.case.presentation.content import (
-    CaseFix,
-    CaseReport,
-    IncidentFactor,
-    IncidentReport,
-    ReplayRemedy,
-    ReplayStatus,
-)
-from multicast_harness._internal.case.proposals import ChosenFix
-from multicast_harness._internal.case.repair import command_steps
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.emit.hosts import commands_between
 from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
@@ -36,6 +16,22 @@ from multicast_harness._internal.search.audit.remedies import Candidate, remedy_
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.testing.trial import edited
 from multicast_harness._internal.verdict import Claim, Context, decide
+from ..change import patch_steps, with_applied_change
+from ..presentation.content import (
+    CaseFix,
+    CaseReport,
+    IncidentFactor,
+    IncidentReport,
+    ReplayRemedy,
+    ReplayStatus,
+)
+from ..proposals import ChosenFix
+from ..repair import command_steps
+from .experiment import ReplayExperiment
+from .omissions import find_omissions
+from .remedies import RemedyTrial, find_weakness, remedy_settings
+from .runs import MODEL, ReplayRun
+from .script import LOGGED
 
 SOURCE = "replay"
 """The location label for assumptions about the replay itself."""

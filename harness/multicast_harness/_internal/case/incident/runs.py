@@ -9,14 +9,6 @@ from typing import Any
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.outcome import (
-    IncidentOutcome,
-    ReplayClock,
-    measured_outcome,
-    on_clock,
-)
-from multicast_harness._internal.case.incident.script import Script, Timetable
 from multicast_harness._internal.engine.netns.hosts.commands import has_corosync
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.net.protocols.knet.config import PONG_COUNT, ping_timers
@@ -28,6 +20,9 @@ from multicast_harness._internal.search.audit.impact import describe, measure_im
 from multicast_harness._internal.search.audit.model import Impact
 from multicast_harness._internal.testing.scenario_data import BlockList, scenario_sections
 from multicast_harness._internal.testing.trial import TimedBatch, duration
+from .network import ReplayNetwork
+from .outcome import IncidentOutcome, ReplayClock, measured_outcome, on_clock
+from .script import Script, Timetable
 
 MODEL = "model"
 _LAB_MESSAGES = "0.5/s"

@@ -7,18 +7,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.case.fix_variant import file_edits
-from multicast_harness._internal.case.incident.remedies import RemedyTrial
-from multicast_harness._internal.case.incident.runs import (
-    MODEL,
-    ReplayRun,
-    ReplaySetup,
-    predict_setup,
-)
-from multicast_harness._internal.case.lab_errors import describe_error
-from multicast_harness._internal.case.proposals import ChosenFix
-from multicast_harness._internal.case.regression import FAULT, FIX, MARK, NoScenarioError
-from multicast_harness._internal.case.replica.scenario import passing_expectations
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.valid_draft import validate_text
@@ -30,6 +18,13 @@ from multicast_harness._internal.testing.scenario_data import (
     variant_changes,
 )
 from multicast_harness._internal.testing.trial import TimedBatch, duration
+from ..fix_variant import file_edits
+from ..lab_errors import describe_error
+from ..proposals import ChosenFix
+from ..regression import FAULT, FIX, MARK, NoScenarioError
+from ..replica.scenario import passing_expectations
+from .remedies import RemedyTrial
+from .runs import MODEL, ReplayRun, ReplaySetup, predict_setup
 
 _Section = dict[str, Any]
 

@@ -7,9 +7,6 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from multicast_harness._internal.analysis.verdicts.availability import Period, merged
-from multicast_harness._internal.case.incident.network import ReplayNetwork
-from multicast_harness._internal.case.incident.outcome import TIMESTAMP_S, ReplayClock
-from multicast_harness._internal.case.presentation.content import IncidentFactor, ReplayStep
 from multicast_harness._internal.facts.triggers import TriggerKind
 from multicast_harness._internal.search.audit.failures import Wire, wire_failures
 from multicast_harness._internal.search.audit.model import BlockingPort, Failure, FailureKind, StepData
@@ -17,6 +14,9 @@ from multicast_harness._internal.search.audit.returns import recovery_steps
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.testing.scenario_data import OneLine
 from multicast_harness._internal.testing.trial import duration
+from ..presentation.content import IncidentFactor, ReplayStep
+from .network import ReplayNetwork
+from .outcome import TIMESTAMP_S, ReplayClock
 
 LOGGED, INFERRED = "logged", "inferred"
 MIN_LENGTH_S = 0.5

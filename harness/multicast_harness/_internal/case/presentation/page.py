@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from multicast_harness._internal.assumptions import AssumptionKind
-from multicast_harness._internal.case.presentation.content import CaseCause, CaseReport
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.diagram.model import BoxKind, Diagram, Highlight, HighlightKind
@@ -23,6 +22,7 @@ from multicast_harness._internal.reporting.html.picture import (
 from multicast_harness._internal.reporting.html.templating import render_template, with_code
 from multicast_harness._internal.reporting.timeline.sentences import as_sentence, without_internal_notes
 from multicast_harness._internal.reporting.timeline.summary import format_names, natural_sort_key
+from .content import CaseCause, CaseReport
 
 _INCIDENT_GAP_S = 600.0
 """Fault events that are further apart than this belong to different incidents."""

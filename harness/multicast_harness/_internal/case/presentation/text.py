@@ -9,7 +9,10 @@ from itertools import groupby
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
-from multicast_harness._internal.case.presentation.content import (
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.reporting.text.colour import Painter
+from multicast_harness._internal.terminal import MAX_PROSE_WIDTH, wrap
+from .content import (
     CaseCause,
     CaseEvent,
     CaseEvidence,
@@ -20,9 +23,6 @@ from multicast_harness._internal.case.presentation.content import (
     FixStep,
     LineKind,
 )
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.text.colour import Painter
-from multicast_harness._internal.terminal import MAX_PROSE_WIDTH, wrap
 
 _MAX_DETAILED = 3
 _MAX_EVIDENCE = 3

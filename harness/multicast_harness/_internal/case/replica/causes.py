@@ -5,9 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.case.attribution import changed_sites
-from multicast_harness._internal.case.replica.fix_steps import remedy
-from multicast_harness._internal.case.replica.hypotheses import RESTORED_CAUSES
 from multicast_harness._internal.diagnosis.cause_types import (
     Cause,
     Evidence,
@@ -24,6 +21,9 @@ from multicast_harness._internal.replica.investigation import (
 )
 from multicast_harness._internal.replica.kernel_state.model import DeviceChange, Suspect
 from multicast_harness._internal.terminal import replace_unprintable
+from ..attribution import changed_sites
+from .fix_steps import remedy
+from .hypotheses import RESTORED_CAUSES
 
 CAUSE_KEY = "replica-experiment"
 NO_VOTE_KEY = "qdevice-no-vote"

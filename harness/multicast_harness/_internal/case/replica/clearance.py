@@ -5,11 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.case.presentation.content import ReplicaReport, ReplicaStatus
-from multicast_harness._internal.case.reading import Reading, apply_rules, require_health
-from multicast_harness._internal.case.replica.description import describe_replica
-from multicast_harness._internal.case.replica.replication import Replication
-from multicast_harness._internal.case.simulation import ONLY_FIREWALLS
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.names import join_names
@@ -22,6 +17,11 @@ from multicast_harness._internal.replica.testable_rules import (
 )
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.testing.trial import OnProgress
+from ..presentation.content import ReplicaReport, ReplicaStatus
+from ..reading import Reading, apply_rules, require_health
+from ..simulation import ONLY_FIREWALLS
+from .description import describe_replica
+from .replication import Replication
 
 
 def evaluate_rules(

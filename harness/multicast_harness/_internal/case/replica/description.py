@@ -6,7 +6,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.case.presentation.content import ReplicaStatus
 from multicast_harness._internal.engine.netns.replica.trial import Observation
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.facts.names import join_names
@@ -14,6 +13,7 @@ from multicast_harness._internal.replica.cluster_runs import FaultRun
 from multicast_harness._internal.replica.daemons import Corosync, Keepalived
 from multicast_harness._internal.replica.investigation import Investigation
 from multicast_harness._internal.replica.matching import has_unexplained_quorum
+from ..presentation.content import ReplicaStatus
 
 
 def describe_replica(investigation: Investigation) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.case.replica.fix_steps import remedy
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.replica.kernel_state.daemon_files import (
     COROSYNC,
@@ -20,6 +19,7 @@ from multicast_harness._internal.replica.kernel_state.model import (
 )
 from multicast_harness._internal.site.changes import FilePatch, HostCommands, ManualEdit, SiteEdit
 from multicast_harness._internal.site.patches import find_hunks
+from .fix_steps import remedy
 
 _FRONT_ENDS = frozenset({SettingOwner.FIREWALLD, SettingOwner.PROXMOX})
 _PATCHED = frozenset(

@@ -6,12 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case.presentation.content import CaseFix, FixStep
-from multicast_harness._internal.case.repair import command_steps
-from multicast_harness._internal.case.replica.causes import NO_VOTE_KEY
-from multicast_harness._internal.case.replica.description import absent_nodes, needs_further_fault
-from multicast_harness._internal.case.replica.edits import host_edits
-from multicast_harness._internal.case.replica.fix_steps import fix_steps, fix_text
 from multicast_harness._internal.diagnosis.cause_types import Cause
 from multicast_harness._internal.emit.hosts import commands_between
 from multicast_harness._internal.emit.site_change import site_change
@@ -26,6 +20,12 @@ from multicast_harness._internal.search.fix.side_effects import added_querier_wa
 from multicast_harness._internal.site.changes import ManualEdit, SiteChange, SiteEdit
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.verdict import Claim, Context, decide
+from ..presentation.content import CaseFix, FixStep
+from ..repair import command_steps
+from .causes import NO_VOTE_KEY
+from .description import absent_nodes, needs_further_fault
+from .edits import host_edits
+from .fix_steps import fix_steps, fix_text
 
 _RESTART = "systemctl restart corosync"
 

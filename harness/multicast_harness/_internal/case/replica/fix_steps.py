@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.case.presentation.content import FixStep
-from multicast_harness._internal.case.proposals import group_by_nodes
 from multicast_harness._internal.replica.kernel_state.model import (
     DeviceChange,
     LastingChange,
@@ -15,6 +13,8 @@ from multicast_harness._internal.replica.kernel_state.model import (
     Suspect,
 )
 from multicast_harness._internal.terminal import replace_unprintable
+from ..presentation.content import FixStep
+from ..proposals import group_by_nodes
 
 _UNTESTED = "the replica tested the equivalent change to the running host, and not this tool or file"
 _ANY_NODE = "any quorate node"

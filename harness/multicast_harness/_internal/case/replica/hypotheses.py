@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.case.filtered_network import FILTERED_KEY
-from multicast_harness._internal.case.presentation.content import ReplicaHypothesis
-from multicast_harness._internal.case.replica.description import describe_run
 from multicast_harness._internal.diagnosis.cause_types import (
     Cause,
     Evidence,
@@ -19,6 +16,9 @@ from multicast_harness._internal.replica.hypotheses import Hypothesis, Hypothesi
 from multicast_harness._internal.replica.investigation import Investigation
 from multicast_harness._internal.replica.site_replica import SiteReplica
 from multicast_harness._internal.terminal import replace_unprintable
+from ..filtered_network import FILTERED_KEY
+from ..presentation.content import ReplicaHypothesis
+from .description import describe_run
 
 HYPOTHESIS_KEY = "replica-hypothesis"
 _SUSPECTED = {

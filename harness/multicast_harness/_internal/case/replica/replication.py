@@ -7,36 +7,6 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.case.lab_errors import describe_error
-from multicast_harness._internal.case.presentation.content import (
-    CaseFix,
-    ReplicaCause,
-    ReplicaReport,
-    ReplicaStatus,
-)
-from multicast_harness._internal.case.reading import Reading
-from multicast_harness._internal.case.replica.causes import (
-    CAUSE_KEY,
-    found_causes,
-    is_repaired,
-    superseded,
-)
-from multicast_harness._internal.case.replica.description import (
-    absent_nodes,
-    compare,
-    describe_parts,
-    describe_replica,
-    describe_untested,
-)
-from multicast_harness._internal.case.replica.fix import replica_fix
-from multicast_harness._internal.case.replica.hypotheses import (
-    HYPOTHESIS_KEY,
-    hypothesis_cause,
-    is_refuted,
-    list_matches,
-    repeats_cause,
-    suspected_kinds,
-)
 from multicast_harness._internal.diagnosis import verdict
 from multicast_harness._internal.diagnosis.assessment import assess
 from multicast_harness._internal.diagnosis.cause_types import (
@@ -69,6 +39,20 @@ from multicast_harness._internal.site.changes import ManualEdit, SiteChange
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.testing.trial import OnProgress
+from ..lab_errors import describe_error
+from ..presentation.content import CaseFix, ReplicaCause, ReplicaReport, ReplicaStatus
+from ..reading import Reading
+from .causes import CAUSE_KEY, found_causes, is_repaired, superseded
+from .description import absent_nodes, compare, describe_parts, describe_replica, describe_untested
+from .fix import replica_fix
+from .hypotheses import (
+    HYPOTHESIS_KEY,
+    hypothesis_cause,
+    is_refuted,
+    list_matches,
+    repeats_cause,
+    suspected_kinds,
+)
 
 _VRRP_OUTAGES = frozenset({"vrrp-two-masters", "vrrp-no-master", "vrrp-flapping", "vrrp-router-down"})
 _LOOK_ELSEWHERE = (

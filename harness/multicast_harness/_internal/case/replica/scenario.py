@@ -9,10 +9,6 @@ from pathlib import Path
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.case.presentation.content import CaseReport
-from multicast_harness._internal.case.proposals import ChosenFix
-from multicast_harness._internal.case.regression import MARK, NoScenarioError
-from multicast_harness._internal.case.replica.description import describe_replica, describe_run
 from multicast_harness._internal.engine.netns.workloads.paths import Path as TrafficPath
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.request import RunRequest
@@ -32,6 +28,10 @@ from multicast_harness._internal.testing.scenario_data import (
     variant_changes,
 )
 from multicast_harness._internal.testing.trial import duration
+from ..presentation.content import CaseReport
+from ..proposals import ChosenFix
+from ..regression import MARK, NoScenarioError
+from .description import describe_replica, describe_run
 
 _BULK = "# The remainder is the recorded state of the hosts, and the differences from the real site."
 _BULK_KEYS = ("assumptions", "linux_states")

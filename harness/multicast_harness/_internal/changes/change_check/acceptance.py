@@ -9,9 +9,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import EndangeredNeed, Unverified
-from multicast_harness._internal.changes.change_check.losses import PossibleLoss
 from multicast_harness._internal.errors import ArgumentError
+from .line_diff import EndangeredNeed, Unverified
+from .losses import PossibleLoss
 
 Doubt = Unverified | Assumption
 

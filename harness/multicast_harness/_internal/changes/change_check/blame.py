@@ -11,8 +11,6 @@ from functools import cached_property
 from itertools import zip_longest
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_file
-from multicast_harness._internal.changes.change_check.pairing import pair_files
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
@@ -22,6 +20,8 @@ from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.file_parser import FileParser, InputFile
 from multicast_harness._internal.ingest.host_inputs import RunningState
+from .inputs.snapshot_files import read_file
+from .pairing import pair_files
 
 IsRepaired = Callable[[Sequence[InputFile]], bool]
 

@@ -7,18 +7,12 @@ from dataclasses import dataclass
 from multicast_harness._internal.assumptions import (
     Assumption,
 )
-from multicast_harness._internal.changes.change_check.cluster_check import (
-    ClusterComparison,
-)
-from multicast_harness._internal.changes.change_check.comparison import NetworkComparison
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.needs_check import (
-    NeedsComparison,
-)
-from multicast_harness._internal.changes.change_check.rejections import (
-    Rejection,
-)
+from .cluster_check import ClusterComparison
+from .comparison import NetworkComparison
+from .line_diff import Unverified
+from .losses import ConnectivityLoss
+from .needs_check import NeedsComparison
+from .rejections import Rejection
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

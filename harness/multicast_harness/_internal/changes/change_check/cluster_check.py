@@ -9,8 +9,17 @@ from functools import cached_property, partial
 
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.cluster_trials import (
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
+from multicast_harness._internal.ingest.draft.model import Draft
+from multicast_harness._internal.net.protocols.totem.config import TOKEN_S
+from multicast_harness._internal.plan.cluster_assumptions import short_consensus
+from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
+from multicast_harness._internal.site.corosync_keys import ChangeEffect, find_key
+from multicast_harness._internal.testing.trial import fencing_section
+from .blame import Culprit
+from .cluster_trials import (
     ClusterResult,
     Failure,
     IdealNetwork,
@@ -23,17 +32,8 @@ from multicast_harness._internal.changes.change_check.cluster_trials import (
     regression,
     switch_failures,
 )
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.site import Deployment
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.net.protocols.totem.config import TOKEN_S
-from multicast_harness._internal.plan.cluster_assumptions import short_consensus
-from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
-from multicast_harness._internal.site.corosync_keys import ChangeEffect, find_key
-from multicast_harness._internal.testing.trial import fencing_section
+from .line_diff import SettingChange
+from .site import Deployment
 
 _MIN_PING_TIMEOUT_S = 1.0
 _NOTABLE_S = 3.0

@@ -9,26 +9,6 @@ from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.network_models import (
-    NetworkModel,
-    SimulatedNetwork,
-    freeze,
-)
-from multicast_harness._internal.changes.change_check.transition import (
-    Precaution,
-    TransitionResult,
-    predict_transitions,
-)
-from multicast_harness._internal.changes.needs.delivery_check import (
-    HOUR_S,
-    DeliveryLoss,
-    DeliveryResult,
-    Pair,
-    explain_first_losses,
-    measure_delivery,
-    one_hour_scenario,
-)
 from multicast_harness._internal.emit.network import commands_for_changes
 from multicast_harness._internal.emit.rollout import igmpv3_commands, short_response_commands
 from multicast_harness._internal.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles
@@ -39,6 +19,18 @@ from multicast_harness._internal.ingest.draft.model import ScenarioValue
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
+from ..needs.delivery_check import (
+    HOUR_S,
+    DeliveryLoss,
+    DeliveryResult,
+    Pair,
+    explain_first_losses,
+    measure_delivery,
+    one_hour_scenario,
+)
+from .blame import Culprit
+from .network_models import NetworkModel, SimulatedNetwork, freeze
+from .transition import Precaution, TransitionResult, predict_transitions
 
 _TOLERANCE_S = 30
 """The number of seconds by which an existing outage may lengthen without counting as a regression.

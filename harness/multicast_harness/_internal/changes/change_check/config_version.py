@@ -11,10 +11,10 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.changes.change_check.line_diff import Unverified, changed_settings
-from multicast_harness._internal.changes.change_check.pairing import pair_files
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.site.cluster import Program
+from .line_diff import Unverified, changed_settings
+from .pairing import pair_files
 
 VERSION_SETTING = re.compile(r"\s*config_version\s*:|[^#]*\bconfig_version\s*=")
 

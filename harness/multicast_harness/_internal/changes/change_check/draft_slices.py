@@ -6,10 +6,6 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.network_models import (
-    as_mapping,
-)
-from multicast_harness._internal.changes.change_check.site import Deployment
 from multicast_harness._internal.ingest.draft.hosts.uplinks import uplink
 from multicast_harness._internal.ingest.draft.model import (
     Draft,
@@ -19,6 +15,8 @@ from multicast_harness._internal.ingest.draft.model import (
     ScenarioValue,
 )
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from .network_models import as_mapping
+from .site import Deployment
 
 
 def connected_ports(draft: Draft) -> Iterator[tuple[str, str]]:

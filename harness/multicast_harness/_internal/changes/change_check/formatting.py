@@ -6,12 +6,8 @@ from collections.abc import Iterable, Iterator
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState
 from multicast_harness._internal.analysis.verdicts.outages import DERIVED
-from multicast_harness._internal.changes.change_check.transition import (
-    ForecastLoss,
-    TransitionResult,
-    least_disruptive,
-)
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from .transition import ForecastLoss, TransitionResult, least_disruptive
 
 _FENCING = {
     FencingState.SAFE: "no node is fenced",

@@ -13,73 +13,6 @@ from ipaddress import IPv6Address
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionTopic
-from multicast_harness._internal.changes.change_check.blame import Blame, Culprit
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.cluster_check import (
-    ClusterCheck,
-    ClusterComparison,
-    IsRepaired,
-)
-from multicast_harness._internal.changes.change_check.cluster_needs.deliberate_moves import Finding
-from multicast_harness._internal.changes.change_check.cluster_needs.findings import revise_with_needs
-from multicast_harness._internal.changes.change_check.comparison import NetworkComparison, compare
-from multicast_harness._internal.changes.change_check.config_version import StaleVersion, stale_versions
-from multicast_harness._internal.changes.change_check.hosts import cluster_lines
-from multicast_harness._internal.changes.change_check.hosts.changes import host_findings
-from multicast_harness._internal.changes.change_check.hosts.firewall_lines import firewall_findings
-from multicast_harness._internal.changes.change_check.ignored_changes import ignored_change_notes
-from multicast_harness._internal.changes.change_check.inputs.recorded_faults import (
-    summarise_recorded_faults,
-)
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import input_findings
-from multicast_harness._internal.changes.change_check.inventory import Inventory
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.matched_lags import MatchedLags, find_matched_lags
-from multicast_harness._internal.changes.change_check.needs_check import NeedOptions, check_needs
-from multicast_harness._internal.changes.change_check.network_assumptions import (
-    draft_in_vlan,
-    network_assumptions,
-)
-from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
-from multicast_harness._internal.changes.change_check.networks import Networks
-from multicast_harness._internal.changes.change_check.pairing import pair_devices, with_current_cards
-from multicast_harness._internal.changes.change_check.rejections import (
-    Rejection,
-    cluster_rejections,
-    firewalld_rejections,
-)
-from multicast_harness._internal.changes.change_check.simulation_limits import (
-    are_fully_modelled,
-    find_obstacles,
-    has_real_workload,
-    why_inconclusive,
-)
-from multicast_harness._internal.changes.change_check.site import (
-    Deployment,
-    OtherLink,
-    current_site,
-    planned_site,
-    switch_pairs,
-)
-from multicast_harness._internal.changes.change_check.switches.change import is_setting
-from multicast_harness._internal.changes.change_check.switches.comparison import SwitchComparison
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import is_multicast_change
-from multicast_harness._internal.changes.change_check.switches.platform_guess import (
-    without_platform_guesses,
-)
-from multicast_harness._internal.changes.change_check.unchecked_addresses import address_doubts
-from multicast_harness._internal.changes.change_check.unknown_switch import (
-    compare_on_unknown_switch,
-    flooding_assumptions,
-)
-from multicast_harness._internal.changes.change_check.unverified_lines import (
-    one_per_line,
-    responsible_places,
-    unverified_files,
-    unverified_settings,
-)
-from multicast_harness._internal.changes.needs.workload import unicast_transport
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.fencing import guess_fencing
@@ -90,6 +23,39 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.fencing_assumptions import DERIVED
 from multicast_harness._internal.site.neighbours import discover_links
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..needs.workload import unicast_transport
+from .blame import Blame, Culprit
+from .check_result import CheckResult
+from .cluster_check import ClusterCheck, ClusterComparison, IsRepaired
+from .cluster_needs.deliberate_moves import Finding
+from .cluster_needs.findings import revise_with_needs
+from .comparison import NetworkComparison, compare
+from .config_version import StaleVersion, stale_versions
+from .hosts import cluster_lines
+from .hosts.changes import host_findings
+from .hosts.firewall_lines import firewall_findings
+from .ignored_changes import ignored_change_notes
+from .inputs.recorded_faults import summarise_recorded_faults
+from .inputs.snapshot_files import input_findings
+from .inventory import Inventory
+from .line_diff import SettingChange, Unverified
+from .losses import ConnectivityLoss
+from .matched_lags import MatchedLags, find_matched_lags
+from .needs_check import NeedOptions, check_needs
+from .network_assumptions import draft_in_vlan, network_assumptions
+from .network_models import SimulatedNetwork
+from .networks import Networks
+from .pairing import pair_devices, with_current_cards
+from .rejections import Rejection, cluster_rejections, firewalld_rejections
+from .simulation_limits import are_fully_modelled, find_obstacles, has_real_workload, why_inconclusive
+from .site import Deployment, OtherLink, current_site, planned_site, switch_pairs
+from .switches.change import is_setting
+from .switches.comparison import SwitchComparison
+from .switches.multicast_settings import is_multicast_change
+from .switches.platform_guess import without_platform_guesses
+from .unchecked_addresses import address_doubts
+from .unknown_switch import compare_on_unknown_switch, flooding_assumptions
+from .unverified_lines import one_per_line, responsible_places, unverified_files, unverified_settings
 
 _MAX_SIMULATIONS = 20
 """The limit on the partly reverted configurations that are simulated to find the responsible lines."""

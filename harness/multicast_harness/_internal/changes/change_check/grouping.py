@@ -13,11 +13,11 @@ from dataclasses import dataclass, fields
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import multicast_settings
 from multicast_harness._internal.ingest.draft.model import DraftLink
 from multicast_harness._internal.site.devices import Device, Port, State
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.switchports import switchports
+from .switches.multicast_settings import multicast_settings
 
 _KEPT_PER_KIND = 2
 _NOT_COMPARED = frozenset(

@@ -6,9 +6,6 @@ import re
 from collections.abc import Collection
 from functools import cached_property
 
-from multicast_harness._internal.changes.change_check.inventory import Inventory
-from multicast_harness._internal.changes.change_check.switches.fabric import AttachedPort, End
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import statements
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
 from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
@@ -17,6 +14,9 @@ from multicast_harness._internal.site.cabling import Candidate
 from multicast_harness._internal.site.descriptions import INTERFACE, Certainty
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_trees import port_tree
+from .inventory import Inventory
+from .switches.fabric import AttachedPort, End
+from .switches.spanning_tree import statements
 
 _OTHER_VLANS = re.compile(r"vlan|dot1q|qinq|encapsulation|service instance|[gm]vrp", re.IGNORECASE)
 """Matches the unstored statements with which a port may carry VLANs that are not in its VLAN list."""

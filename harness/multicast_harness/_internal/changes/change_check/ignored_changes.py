@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.changes.change_check.config_version import VERSION_SETTING
-from multicast_harness._internal.changes.change_check.line_diff import ignored_lines
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from .config_version import VERSION_SETTING
+from .line_diff import ignored_lines
+from .pairing import DevicePair
 
 _MAX_LISTED = 10
 

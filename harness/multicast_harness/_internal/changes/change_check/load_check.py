@@ -16,11 +16,6 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.pairing import pair_files
-from multicast_harness._internal.changes.change_check.rejections import Rejection
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_parser import InputFile
@@ -29,6 +24,11 @@ from multicast_harness._internal.ingest.rule_files import loading_tool, rule_fil
 from multicast_harness._internal.net.sockets.platform import is_linux
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
+from .blame import Culprit
+from .check_result import CheckResult
+from .line_diff import Unverified
+from .pairing import pair_files
+from .rejections import Rejection
 
 Loader = Callable[[RuleFile], Sequence[LoadError]]
 """A function that returns the errors of a rule file. It can raise HostError and LabError."""

@@ -6,12 +6,12 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.site.names import match_port_name
 from multicast_harness._internal.site.vlan_ranges import format_ranges
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from .blame import Culprit
+from .line_diff import Unverified
 
 _VLANS = re.compile(r"vlan: ?(?P<list>.*)", re.IGNORECASE)
 

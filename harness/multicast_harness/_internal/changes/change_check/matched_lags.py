@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.hosts import Bundling, Uplink
 from multicast_harness._internal.ingest.site_network.wiring import Card
+from ..needs.state import SiteState
 
 
 @dataclass(slots=True)

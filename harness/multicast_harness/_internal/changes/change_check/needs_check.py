@@ -7,33 +7,24 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import EndangeredNeed, Unverified
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.changes.needs.balancing_bonds import balancing_assumptions
-from multicast_harness._internal.changes.needs.cablings.doubts import (
-    CablingDoubt,
-    Evaluation,
-    find_cabling_doubt,
-)
-from multicast_harness._internal.changes.needs.cablings.search import Alternative, Cablings
-from multicast_harness._internal.changes.needs.cablings.snooping import (
-    advice_for_working_site,
-    question_about_flooding,
-)
-from multicast_harness._internal.changes.needs.catalogue import list_needs
-from multicast_harness._internal.changes.needs.cluster_versions import NoClusterError
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
-from multicast_harness._internal.changes.needs.flows import NamedFlow
-from multicast_harness._internal.changes.needs.lost_multicast import with_lost_multicast
-from multicast_harness._internal.changes.needs.reloading import (
-    reload_rejection,
-)
-from multicast_harness._internal.changes.needs.running_state import with_listed_interfaces
-from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.text import join_names
+from ..needs.assessment import Assessment, NeedResult
+from ..needs.balancing_bonds import balancing_assumptions
+from ..needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt
+from ..needs.cablings.search import Alternative, Cablings
+from ..needs.cablings.snooping import advice_for_working_site, question_about_flooding
+from ..needs.catalogue import list_needs
+from ..needs.cluster_versions import NoClusterError
+from ..needs.delivery import Health
+from ..needs.end_state.results import end_state_needs
+from ..needs.flows import NamedFlow
+from ..needs.lost_multicast import with_lost_multicast
+from ..needs.reloading import reload_rejection
+from ..needs.running_state import with_listed_interfaces
+from ..needs.state import SiteState, cluster_nodes
+from .line_diff import EndangeredNeed, Unverified
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

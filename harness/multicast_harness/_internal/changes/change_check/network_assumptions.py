@@ -11,12 +11,10 @@ from multicast_harness._internal.assumptions import (
     AssumptionKind,
     AssumptionTopic,
 )
-from multicast_harness._internal.changes.change_check.cluster_check import (
-    ClusterComparison,
-)
-from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
-from multicast_harness._internal.changes.change_check.site import Deployment
 from multicast_harness._internal.ingest.draft.model import Draft
+from .cluster_check import ClusterComparison
+from .network_models import SimulatedNetwork
+from .site import Deployment
 
 _CLUSTER_GUESSES = frozenset(
     {AssumptionCode.CLUSTER_VLAN, AssumptionCode.NODE_PLACEMENT, AssumptionCode.GENERIC_SWITCH}

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.changes.change_check.grouping import Sample
-from multicast_harness._internal.changes.change_check.site import OtherLink
-from multicast_harness._internal.changes.needs.workload import IPV6_WORKLOAD, Workload
 from multicast_harness._internal.ingest.draft.model import (
     Draft,
     DraftLink,
     ScenarioValue,
 )
 from multicast_harness._internal.scenario.profiles import Profile
+from ..needs.workload import IPV6_WORKLOAD, Workload
+from .grouping import Sample
+from .site import OtherLink
 
 _NOT_SETTINGS = frozenset({"lines", "line", "name"})
 

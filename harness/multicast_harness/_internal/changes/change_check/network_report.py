@@ -5,19 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 
-from multicast_harness._internal.changes.change_check.comparison import (
-    DeliveryDifference,
-    NetworkComparison,
-)
-from multicast_harness._internal.changes.change_check.formatting import format_transition
-from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
-from multicast_harness._internal.changes.needs.delivery_check import (
-    DeliveryLoss,
-    DeliveryResult,
-    Pair,
-)
 from multicast_harness._internal.reporting.text.data import fencing_data
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
+from .comparison import DeliveryDifference, NetworkComparison
+from .formatting import format_transition
+from .network_models import SimulatedNetwork
 
 
 def format_subtitle(network: SimulatedNetwork, cluster: SimulatedNetwork) -> str:

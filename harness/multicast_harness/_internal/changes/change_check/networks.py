@@ -14,26 +14,6 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv4Network
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.draft_slices import (
-    bridge_uplinks,
-    connected_ports,
-    needed_switches,
-    trim_switch,
-    vlans_in_use,
-    with_mtus,
-    without_transit,
-)
-from multicast_harness._internal.changes.change_check.grouping import AttachedHost, Grouping, Sample
-from multicast_harness._internal.changes.change_check.hosts.departures import departed_nodes
-from multicast_harness._internal.changes.change_check.inventory import Inventory
-from multicast_harness._internal.changes.change_check.network_models import (
-    NetworkModel,
-    SimulatedNetwork,
-    as_mapping,
-    freeze,
-)
-from multicast_harness._internal.changes.change_check.site import Deployment
-from multicast_harness._internal.changes.needs.workload import Workload, workload_of
 from multicast_harness._internal.ingest.draft.model import (
     Draft,
     DraftNode,
@@ -44,6 +24,21 @@ from multicast_harness._internal.ingest.draft.port_usage import Interface, inter
 from multicast_harness._internal.site.names import to_scenario_name
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from ..needs.workload import Workload, workload_of
+from .draft_slices import (
+    bridge_uplinks,
+    connected_ports,
+    needed_switches,
+    trim_switch,
+    vlans_in_use,
+    with_mtus,
+    without_transit,
+)
+from .grouping import AttachedHost, Grouping, Sample
+from .hosts.departures import departed_nodes
+from .inventory import Inventory
+from .network_models import NetworkModel, SimulatedNetwork, as_mapping, freeze
+from .site import Deployment
 
 _ADDRESS = re.compile(r"\d+(?:\.\d+){3}")
 _DEFAULT_SUBNET = "10.77.0.0/16"

@@ -11,18 +11,14 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.line_diff import (
-    SettingChange,
-    Unverified,
-    changed_settings,
-)
-from multicast_harness._internal.changes.needs.card_names import with_card_names
-from multicast_harness._internal.changes.needs.evidence import current_card_names
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.devices import Device
+from ..needs.card_names import with_card_names
+from ..needs.evidence import current_card_names
+from .line_diff import SettingChange, Unverified, changed_settings
 
 
 @dataclass(frozen=True)

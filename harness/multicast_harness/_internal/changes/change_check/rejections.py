@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.changes.change_check.blame import Blame, Culprit
-from multicast_harness._internal.changes.change_check.config_version import StaleVersion
-from multicast_harness._internal.changes.needs.cluster_versions import version_errors
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.secrets import redact
+from ..needs.cluster_versions import version_errors
+from .blame import Blame, Culprit
+from .config_version import StaleVersion
 
 _MAX_PARSES = 200
 """The limit on the partly reverted files that are parsed to find the lines that make a file invalid."""

@@ -9,45 +9,23 @@ from functools import cached_property
 from itertools import groupby
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.acceptance import (
-    Acceptance,
-    Doubt,
-    NextStep,
-    is_accepted,
-    list_next_steps,
-    next_step_lines,
-)
-from multicast_harness._internal.changes.change_check.assumption_list import assumption_lines
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.cluster_check import ClusterComparison
-from multicast_harness._internal.changes.change_check.comparison import (
-    NetworkComparison,
-)
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.losses import (
-    ConnectivityLoss,
-    IntendedLoss,
-    PossibleLoss,
-    is_intended,
-)
-from multicast_harness._internal.changes.change_check.needs_check import NeedChange, NeedsComparison
-from multicast_harness._internal.changes.change_check.network_report import (
-    comparison_data,
-    comparison_lines,
-    format_pairs,
-    format_subtitle,
-)
-from multicast_harness._internal.changes.change_check.rejections import Rejection
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.delivery_check import (
-    RESTART_S,
-    Pair,
-)
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.verdict import Claim, Context, Decision, can_hide_failure, decide
+from ..needs.catalogue import QUORUM
+from ..needs.delivery import Health
+from ..needs.delivery_check import RESTART_S, Pair
+from .acceptance import Acceptance, Doubt, NextStep, is_accepted, list_next_steps, next_step_lines
+from .assumption_list import assumption_lines
+from .blame import Culprit
+from .check_result import CheckResult
+from .cluster_check import ClusterComparison
+from .comparison import NetworkComparison
+from .line_diff import Unverified
+from .losses import ConnectivityLoss, IntendedLoss, PossibleLoss, is_intended
+from .needs_check import NeedChange, NeedsComparison
+from .network_report import comparison_data, comparison_lines, format_pairs, format_subtitle
+from .rejections import Rejection
 
 _MAX_RESPONSIBLE = 10
 NEEDS_TITLE = "Needs of the cluster"

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionKind, AssumptionTopic
-from multicast_harness._internal.changes.change_check.comparison import NetworkComparison
-from multicast_harness._internal.changes.change_check.inventory import Inventory
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.site.devices import vlan_subject
+from .comparison import NetworkComparison
+from .inventory import Inventory
+from .line_diff import SettingChange
+from .network_models import SimulatedNetwork
 
 
 def why_inconclusive(

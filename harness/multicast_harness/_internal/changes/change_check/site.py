@@ -9,11 +9,6 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import (
-    guarded_ports,
-    silent_scopes,
-)
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.evidence import Evidence, HostRules
@@ -32,6 +27,8 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Device, Port, Vlan
 from multicast_harness._internal.site.neighbours import Neighbour, discover_links
+from .pairing import DevicePair
+from .switches.spanning_tree import guarded_ports, silent_scopes
 
 _LISTS_ALL_PORTS = frozenset({"junos", "junos-els", "routeros"})
 """The platforms on which a port forwards nothing unless the configuration mentions it."""

@@ -5,22 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.needs_check import (
-    NeedOptions,
-    NeedsCheck,
-    check_needs,
-)
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.end_state.results import (
-    end_state_needs,
-    gateway_need,
-    subnet_need,
-)
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes, is_internal
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
+from ..needs.assessment import Assessment
+from ..needs.end_state.results import end_state_needs, gateway_need, subnet_need
+from ..needs.end_state.subnets import configured_nodes, is_internal
+from .needs_check import NeedOptions, NeedsCheck, check_needs
+from .pairing import DevicePair
 
 
 def address_doubts(

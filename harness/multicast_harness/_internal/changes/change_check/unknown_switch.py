@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.comparison import NetworkComparison, compare
-from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.ingest.configs.read import Configuration
+from .comparison import NetworkComparison, compare
+from .network_models import SimulatedNetwork
 
 _MISSING_INPUT = "add the configurations of the switches"
 

@@ -5,17 +5,13 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.acceptance import acceptance_key
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.cluster_check import (
-    ClusterComparison,
-)
-from multicast_harness._internal.changes.change_check.comparison import NetworkComparison
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.rejections import (
-    Rejection,
-)
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
+from .acceptance import acceptance_key
+from .blame import Culprit
+from .cluster_check import ClusterComparison
+from .comparison import NetworkComparison
+from .line_diff import SettingChange, Unverified
+from .rejections import Rejection
 
 
 def responsible_places(

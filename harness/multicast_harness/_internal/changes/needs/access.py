@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from functools import lru_cache
 from itertools import product
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import SSH, SSH_PORT
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.net.wire.membership import Address
+from .assessment import Assessment
+from .catalogue import SSH, SSH_PORT
+from .delivery import Connection, Health
+from .state import SiteState
 
 
 @lru_cache(maxsize=16)

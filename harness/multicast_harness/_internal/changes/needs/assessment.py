@@ -11,30 +11,15 @@ from itertools import combinations
 from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.catalogue import (
-    QUORUM,
-    Need,
-    NeedKind,
-    corosync_needs,
-    list_needs,
-)
-from multicast_harness._internal.changes.needs.delivery import (
-    Connection,
-    ConnectionOutcome,
-    Health,
-    TracedRoute,
-)
-from multicast_harness._internal.changes.needs.membership import (
-    Membership,
-    derive_membership,
-    incompatibility,
-)
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.changes.needs.outcome_cache import OutcomeCache
-from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.changes.needs.tracer import Tracer
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode
+from .catalogue import QUORUM, Need, NeedKind, corosync_needs, list_needs
+from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
+from .membership import Membership, derive_membership, incompatibility
+from .multicast import MulticastDelivery
+from .outcome_cache import OutcomeCache
+from .state import SiteState, cluster_nodes
+from .tracer import Tracer
 
 Pair = tuple[str, str]
 _MEMBERSHIPS: WeakKeyDictionary[SiteState, Membership] = WeakKeyDictionary()

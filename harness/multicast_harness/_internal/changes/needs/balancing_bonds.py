@@ -10,12 +10,12 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import PortKey, outer_tag
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
 from multicast_harness._internal.text import join_names
+from .assessment import Assessment
+from .state import SiteState
+from .switching import PortKey, outer_tag
 
 _BALANCING_MODES = frozenset({"balance-tlb", "balance-alb"})
 _BondVlan = tuple[str, Exit]

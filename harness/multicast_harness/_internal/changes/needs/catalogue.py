@@ -9,21 +9,6 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from itertools import permutations
 
-from multicast_harness._internal.changes.needs.delivery import (
-    CLIENT_PORT,
-    Connection,
-    ConnectionOutcome,
-    Health,
-)
-from multicast_harness._internal.changes.needs.flows import NamedFlow
-from multicast_harness._internal.changes.needs.state import (
-    ByIdentity,
-    SharedAddress,
-    SiteState,
-    link_addresses,
-    parse_address,
-)
-from multicast_harness._internal.changes.needs.versions import CLUSTER, PUBLIC
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
 from multicast_harness._internal.net.protocols.totem.group import group_of
@@ -31,6 +16,10 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from .delivery import CLIENT_PORT, Connection, ConnectionOutcome, Health
+from .flows import NamedFlow
+from .state import ByIdentity, SharedAddress, SiteState, link_addresses, parse_address
+from .versions import CLUSTER, PUBLIC
 
 QUORUM, QUORUM_DEVICE, SSH = "quorum", "qdevice", "ssh"
 _FIRST_PORT = 5405

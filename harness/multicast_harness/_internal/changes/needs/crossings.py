@@ -11,14 +11,14 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Generic, NamedTuple, TypeVar
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.card_names import with_card_names
-from multicast_harness._internal.changes.needs.catalogue import Need, list_needs
-from multicast_harness._internal.changes.needs.delivery import Connection, TracedRoute
-from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
-from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, Packet
+from .assessment import Assessment
+from .card_names import with_card_names
+from .catalogue import Need, list_needs
+from .delivery import Connection, TracedRoute
+from .hops import HostHop, PortHop
+from .state import SiteState
 
 RouteSource = Callable[[SiteState], Iterable[tuple[Need, Connection, TracedRoute]]]
 _Hop = TypeVar("_Hop", HostHop, PortHop)

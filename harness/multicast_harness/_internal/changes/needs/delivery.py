@@ -6,12 +6,12 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
 from multicast_harness._internal.net.protocols.firewall.packet import (
     TCP,
     Packet,
 )
 from multicast_harness._internal.net.wire.membership import Address
+from .hops import HostHop, PortHop
 
 CLIENT_PORT = 49152
 

@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import lru_cache
 
-from multicast_harness._internal.changes.needs.state import ByIdentity
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.topics.hosts.configured_state import deviations
 from multicast_harness._internal.diagnosis.topics.hosts.identities import renamed_adapters
@@ -18,6 +17,7 @@ from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.host_inputs import applied_network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.names import match_device_name
+from .state import ByIdentity
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.changes.needs.switching import ActivePort
 from multicast_harness._internal.ingest.site_network.wiring import Card
+from .switching import ActivePort
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

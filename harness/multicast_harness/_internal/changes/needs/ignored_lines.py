@@ -6,8 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.evidence import has_settled_hooks
-from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.configs.base.classify import REFERENCED_OBJECT
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Selector
 from multicast_harness._internal.ingest.configs.base.line_scope import LineScope, line_scope
@@ -31,6 +29,8 @@ from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.devices import VlanFilter
+from .evidence import has_settled_hooks
+from .state import SiteState
 
 _SELECTORS = {
     AssumptionCode.SWITCH_SETTING: Selector.ANY,

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.evidence import SiteEvidence, read_evidence
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
 from multicast_harness._internal.facts.hosts import Neighbour
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site_options import MULTICAST_LOST
+from .assessment import Assessment
+from .evidence import SiteEvidence, read_evidence
+from .state import SiteState, link_addresses
 
 _UNRESOLVED = frozenset({"FAILED", "INCOMPLETE"})
 

@@ -21,29 +21,6 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Queried
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.needs.catalogue import multicast_group
-from multicast_harness._internal.changes.needs.delivery import (
-    Connection,
-    ConnectionOutcome,
-    Health,
-)
-from multicast_harness._internal.changes.needs.delivery_check import (
-    HOUR_S,
-    DeliveryLoss,
-    Pair,
-    measure_delivery,
-)
-from multicast_harness._internal.changes.needs.membership_filters import (
-    MembershipFilter,
-    membership_filter,
-)
-from multicast_harness._internal.changes.needs.multicast_network import describe_network
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.changes.needs.unknown_queriers import (
-    describe_misplaced_querier,
-    describe_unknown_querier,
-)
-from multicast_harness._internal.changes.needs.workload import Workload
 from multicast_harness._internal.engine.runner.predict import Prediction, predict
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of, vendor_defaults
 from multicast_harness._internal.errors import ScenarioError
@@ -60,6 +37,14 @@ from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.alternatives import alternatives, with_values
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.testing.trial import trial_scenario
+from .catalogue import multicast_group
+from .delivery import Connection, ConnectionOutcome, Health
+from .delivery_check import HOUR_S, DeliveryLoss, Pair, measure_delivery
+from .membership_filters import MembershipFilter, membership_filter
+from .multicast_network import describe_network
+from .state import SiteState, link_addresses
+from .unknown_queriers import describe_misplaced_querier, describe_unknown_querier
+from .workload import Workload
 
 _Subnet = IPv4Network | IPv6Network
 _RECOVERY_S = 35.0

@@ -7,8 +7,6 @@ from dataclasses import replace
 from ipaddress import IPv4Network, IPv6Network
 from typing import Any
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import ActivePort, Outage, outer_tag
 from multicast_harness._internal.ingest.draft.hosts import uplinks
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
@@ -20,6 +18,8 @@ from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.site.devices import State
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from .state import SiteState
+from .switching import ActivePort, Outage, outer_tag
 
 _BOND_MODES = {Bundling.LACP: "802.3ad", Bundling.STATIC: "balance-xor"}
 

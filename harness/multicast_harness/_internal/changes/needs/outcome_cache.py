@@ -15,16 +15,12 @@ from functools import cached_property
 from typing import NamedTuple, TypeVar
 from weakref import WeakKeyDictionary
 
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome
-from multicast_harness._internal.changes.needs.state import (
-    ByIdentity,
-    RolloutSetting,
-    SiteState,
-)
-from multicast_harness._internal.changes.needs.switching import ActivePort, PortKey
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.wire.membership import Address
+from .delivery import Connection, ConnectionOutcome
+from .state import ByIdentity, RolloutSetting, SiteState
+from .switching import ActivePort, PortKey
 
 _Version = TypeVar("_Version")
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.delivery import Connection
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, Packet, State
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.devices import AclEntry
+from .delivery import Connection
 
 _HOPS, _SMALL_PACKET = 64, 100
 

@@ -9,10 +9,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import corosync_needs
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
 from multicast_harness._internal.health.comparison import (
     DEVICE,
     RING,
@@ -23,6 +19,10 @@ from multicast_harness._internal.health.comparison import (
 from multicast_harness._internal.health.symptom import Symptom, View
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet, State
 from multicast_harness._internal.site.cluster import Transport
+from .assessment import Assessment
+from .catalogue import corosync_needs
+from .delivery import Connection, ConnectionOutcome, Health
+from .state import SiteState, is_same_config
 
 _Entries = Iterator[tuple[Property, bool]]
 

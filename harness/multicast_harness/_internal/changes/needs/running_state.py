@@ -5,17 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import corosync_needs
-from multicast_harness._internal.changes.needs.cluster_versions import resolve_clusters
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.evidence import (
-    SiteEvidence,
-    current_card_names,
-    listing_of,
-    read_evidence,
-)
-from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes, link_addresses
 from multicast_harness._internal.facts.hosts import Interface, Neighbour
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
@@ -26,6 +15,12 @@ from multicast_harness._internal.ingest.site_network.inactive_interfaces import 
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.names import match_device_name
+from .assessment import Assessment
+from .catalogue import corosync_needs
+from .cluster_versions import resolve_clusters
+from .delivery import Health
+from .evidence import SiteEvidence, current_card_names, listing_of, read_evidence
+from .state import SiteState, cluster_nodes, link_addresses
 
 # --- interfaces ---------------------------------------------------------------------------------------------
 

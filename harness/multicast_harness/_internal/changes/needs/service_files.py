@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.changes.needs.state import ServiceFile
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.names import match_device_name
+from .state import ServiceFile
 
 CEPH_CONF, KEEPALIVED_CONF = "ceph.conf", "keepalived.conf"
 

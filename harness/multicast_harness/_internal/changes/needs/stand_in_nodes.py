@@ -6,12 +6,6 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.outside_hosts import subnet_containing
-from multicast_harness._internal.changes.needs.state import (
-    SiteState,
-    cluster_nodes,
-    link_addresses,
-)
 from multicast_harness._internal.ingest.site_network.hosts import Host, create_stand_in
 from multicast_harness._internal.ingest.site_network.wiring import Wiring
 from multicast_harness._internal.net.wire.membership import Address
@@ -19,6 +13,8 @@ from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.text import abbreviate
+from .outside_hosts import subnet_containing
+from .state import SiteState, cluster_nodes, link_addresses
 
 USUAL_PREFIX = {4: 24, 6: 64}
 """The prefix length that is assumed for an address of each IP version, if the input shows none."""

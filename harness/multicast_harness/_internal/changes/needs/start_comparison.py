@@ -7,20 +7,6 @@ from dataclasses import replace
 from itertools import combinations
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import QUORUM_DEVICE
-from multicast_harness._internal.changes.needs.evidence import read_evidence
-from multicast_harness._internal.changes.needs.predicted_health import (
-    loses_large_packets,
-    predict_pattern,
-    tracked_properties,
-)
-from multicast_harness._internal.changes.needs.running_state import (
-    with_absent_nodes,
-    with_daemons,
-    with_listed_interfaces,
-)
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.health.comparison import (
     RING,
     Aspect,
@@ -31,6 +17,12 @@ from multicast_harness._internal.health.comparison import (
 from multicast_harness._internal.health.symptom import Symptom
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.terminal import replace_unprintable
+from .assessment import Assessment
+from .catalogue import QUORUM_DEVICE
+from .evidence import read_evidence
+from .predicted_health import loses_large_packets, predict_pattern, tracked_properties
+from .running_state import with_absent_nodes, with_daemons, with_listed_interfaces
+from .state import SiteState, link_addresses
 
 _MISSING_FAULT = (
     "run mcast diagnose, and add the configuration of the device that it names; if no file contains the "

@@ -9,12 +9,6 @@ from ipaddress import ip_address
 from typing import Any, Generic, TypeVar
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.needs.flows import NamedFlow
-from multicast_harness._internal.changes.needs.switching import (
-    Outage,
-    PoweredLayout,
-    Switching,
-)
 from multicast_harness._internal.ingest.draft.measured_profiles import (
     MeasuredSwitch,
     SelectedDefault,
@@ -36,6 +30,8 @@ from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cab
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from .flows import NamedFlow
+from .switching import Outage, PoweredLayout, Switching
 
 _Value_co = TypeVar("_Value_co", covariant=True)
 

@@ -7,26 +7,6 @@ from dataclasses import dataclass, replace
 from itertools import product
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.delivery import (
-    Connection,
-    ConnectionOutcome,
-    Health,
-    TracedRoute,
-)
-from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
-from multicast_harness._internal.changes.needs.packets import (
-    denies_addresses,
-    denies_packet,
-    describe_packet,
-    first_packet,
-    reply_to,
-)
-from multicast_harness._internal.changes.needs.switching import (
-    AccessList,
-    ActivePort,
-    Switching,
-    outer_tag,
-)
 from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
 from multicast_harness._internal.ingest.site_network.hosts import Bundling, Exit, Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
@@ -41,6 +21,10 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.hosts import TUNNELS
 from multicast_harness._internal.site.link_rules import Segment
+from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
+from .hops import HostHop, PortHop
+from .packets import denies_addresses, denies_packet, describe_packet, first_packet, reply_to
+from .switching import AccessList, ActivePort, Switching, outer_tag
 
 
 class _Undeliverable(Exception):  # noqa: N818  a result rather than an error

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import outer_tag
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
 from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
@@ -13,6 +11,8 @@ from multicast_harness._internal.ingest.site_network.queriers import trunks_to_p
 from multicast_harness._internal.site.port_index import PortIndex
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.text import join_names
+from .state import SiteState
+from .switching import outer_tag
 
 
 def describe_unknown_querier(state: SiteState, members: Mapping[str, OwnAddress]) -> str:

@@ -7,36 +7,6 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.card_names import renamed_cards
-from multicast_harness._internal.changes.needs.cluster_stack import guess_policy, lacks
-from multicast_harness._internal.changes.needs.cluster_versions import (
-    resolve_clusters,
-    version_assumptions,
-)
-from multicast_harness._internal.changes.needs.evidence import current_card_names
-from multicast_harness._internal.changes.needs.flows import NamedFlow, parse_named_flow
-from multicast_harness._internal.changes.needs.outside_hosts import (
-    OutsideHosts,
-    interface_addresses,
-)
-from multicast_harness._internal.changes.needs.service_files import (
-    owners_of,
-    read_service_files,
-)
-from multicast_harness._internal.changes.needs.stand_in_nodes import (
-    USUAL_PREFIX,
-    stand_in_assumptions,
-    stand_in_node,
-)
-from multicast_harness._internal.changes.needs.state import (
-    RolloutSetting,
-    SharedAddress,
-    SiteState,
-    cluster_nodes,
-    link_addresses,
-    parse_address,
-)
-from multicast_harness._internal.changes.needs.switching import reachable_vlans
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -62,6 +32,16 @@ from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.site.neighbours import Neighbour
+from .card_names import renamed_cards
+from .cluster_stack import guess_policy, lacks
+from .cluster_versions import resolve_clusters, version_assumptions
+from .evidence import current_card_names
+from .flows import NamedFlow, parse_named_flow
+from .outside_hosts import OutsideHosts, interface_addresses
+from .service_files import owners_of, read_service_files
+from .stand_in_nodes import USUAL_PREFIX, stand_in_assumptions, stand_in_node
+from .state import RolloutSetting, SharedAddress, SiteState, cluster_nodes, link_addresses, parse_address
+from .switching import reachable_vlans
 
 PUBLIC, CLUSTER = "public", "cluster"
 """The names of Ceph's networks."""

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.emit.comparison import UNTAGGED_VLAN
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import HarnessError
@@ -13,6 +11,8 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.site.names import match_device_name, match_port_name
+from ..change_check.inputs.snapshot_files import read_snapshots
+from ..change_check.losses import ConnectivityLoss
 
 _REPLACED = frozenset({UNTAGGED_VLAN, "mode", "lacp"})
 """The port settings whose old value cannot stay beside the new value."""
@@ -31,8 +31,8 @@ def intended_losses(change: SiteChange, old: Path, new: Path) -> list[Connectivi
             ports[edit.device] += edit.replaced_ports
     if not hosts and not any(ports.values()):
         return []
-    from multicast_harness._internal.changes.change_check.gate import ChangeCheck  # noqa: PLC0415  most fixes replace nothing
-    from multicast_harness._internal.changes.change_check.needs_check import NeedOptions  # noqa: PLC0415
+    from ..change_check.gate import ChangeCheck  # noqa: PLC0415  most fixes replace nothing
+    from ..change_check.needs_check import NeedOptions  # noqa: PLC0415
 
     try:
         before, after = read_snapshots(old, new, options=change.options)

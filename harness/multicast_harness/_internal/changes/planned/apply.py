@@ -8,11 +8,6 @@ from dataclasses import replace
 from itertools import pairwise
 from pathlib import Path
 
-from multicast_harness._internal.changes.planned import cluster, firewalld, firewalls
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
-from multicast_harness._internal.changes.planned.network import patch_network, with_bond_name
-from multicast_harness._internal.changes.planned.network_settings import describe_settings
-from multicast_harness._internal.changes.planned.switches import check_commands
 from multicast_harness._internal.emit.site_change import describe_test
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import InvalidFileError
@@ -31,6 +26,11 @@ from multicast_harness._internal.site.changes import (
 from multicast_harness._internal.site.patches import apply_hunks
 from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.terminal import replace_unprintable
+from . import cluster, firewalld, firewalls
+from .files import NoPatchError, PlannedFiles
+from .network import patch_network, with_bond_name
+from .network_settings import describe_settings
+from .switches import check_commands
 
 _RUNNING_STATE_ONLY = "it changes only the running state, and no file"
 

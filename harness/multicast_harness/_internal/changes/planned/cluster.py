@@ -5,9 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from multicast_harness._internal.changes.needs.membership import incompatibility
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles, device_path
-from multicast_harness._internal.changes.planned.peer_files import setting_hunks
 from multicast_harness._internal.errors import Problem
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.cluster_inputs import choose_cluster
@@ -15,6 +12,9 @@ from multicast_harness._internal.scenario.cluster_config.sections import Section
 from multicast_harness._internal.site.changes import Hunk
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.site.patches import apply_hunks, find_hunks
+from ..needs.membership import incompatibility
+from .files import NoPatchError, PlannedFiles, device_path
+from .peer_files import setting_hunks
 
 _MIN_MAJORITY_SIZE = 3
 ALL_NODES = "all nodes"

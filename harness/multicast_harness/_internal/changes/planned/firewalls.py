@@ -7,14 +7,14 @@ import shlex
 from collections.abc import Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles, device_path
-from multicast_harness._internal.changes.planned.network_settings import Argv
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.ingest.rule_files import rule_files
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
 from multicast_harness._internal.site.openings import ChainAddress, Manager, parse_insertion
 from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
+from .files import NoPatchError, PlannedFiles, device_path
+from .network_settings import Argv
 
 RULE_FILES = {
     "nft": r"/etc/(?:(?:sysconfig/)?nftables\.conf|nftables/.+)",

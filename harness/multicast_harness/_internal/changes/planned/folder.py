@@ -7,21 +7,6 @@ import shlex
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.changes.change_check.inputs.fix_options import copy_profiles
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import parse_snapshots
-from multicast_harness._internal.changes.change_check.inputs.written_fix import (
-    COMMANDS,
-    INDEX,
-    PATCH,
-    FixIndex,
-    load_inputs,
-    short_path,
-    stored_name,
-    with_changed_files,
-    with_commit,
-)
-from multicast_harness._internal.changes.planned.acceptances import intended_losses
-from multicast_harness._internal.changes.planned.files import PlannedFiles, device_path, is_free_of_secrets
 from multicast_harness._internal.emit.differences import apply_commands
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.ingest.bundles import Member
@@ -33,6 +18,21 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.output import FolderFile, check_output_folder, write_output_folder
 from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
 from multicast_harness._internal.site.patches import apply_hunks, format_patch
+from ..change_check.inputs.fix_options import copy_profiles
+from ..change_check.inputs.snapshot_files import parse_snapshots
+from ..change_check.inputs.written_fix import (
+    COMMANDS,
+    INDEX,
+    PATCH,
+    FixIndex,
+    load_inputs,
+    short_path,
+    stored_name,
+    with_changed_files,
+    with_commit,
+)
+from .acceptances import intended_losses
+from .files import PlannedFiles, device_path, is_free_of_secrets
 
 OPTION = "--write-fix"
 

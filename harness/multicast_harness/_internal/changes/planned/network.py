@@ -10,17 +10,6 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from ipaddress import ip_address, ip_interface
 
-from multicast_harness._internal.changes.planned import network_edits as edits
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles, unknown_lines
-from multicast_harness._internal.changes.planned.network_settings import (
-    PRESENT,
-    Argv,
-    Key,
-    Settings,
-    editable_settings,
-    inherited_mtu,
-    wanted_settings,
-)
 from multicast_harness._internal.emit.site_change import BOND
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, join_network_files
@@ -30,6 +19,9 @@ from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import HostCommands, ManualEdit
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from . import network_edits as edits
+from .files import NoPatchError, PlannedFiles, unknown_lines
+from .network_settings import PRESENT, Argv, Key, Settings, editable_settings, inherited_mtu, wanted_settings
 
 _Proposals = Callable[[str], Iterable[str]]
 """A function that takes the text of a file, and returns edited versions of it."""

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from ipaddress import ip_interface
 
-from multicast_harness._internal.changes.planned.network_settings import BRIDGE_OPTIONS, Key
+from .network_settings import BRIDGE_OPTIONS, Key
 
 _VALUES = {
     "mtu": r"mtu(?:bytes)?\W+(\d+)",

@@ -7,7 +7,6 @@ from ipaddress import ip_interface, ip_network
 from itertools import pairwise
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.planned.files import NoPatchError
 from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
@@ -15,6 +14,7 @@ from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAU
 from multicast_harness._internal.site.host_settings.interfaces import bond_options, bridge_options
 from multicast_harness._internal.site.vlan_ranges import vlans
 from multicast_harness._internal.text import join_names
+from .files import NoPatchError
 
 Argv = Sequence[str]
 BRIDGE_OPTIONS = (

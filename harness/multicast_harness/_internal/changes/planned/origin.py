@@ -64,7 +64,7 @@ def apply_to_origin(
     if not recorded or all(change.is_manual for change in changes):
         return [change if change.is_manual else _not_applied(change, _NO_ORIGIN) for change in changes]
     # A scenario that was not imported needs no parsers.
-    from multicast_harness._internal.changes.planned.apply import apply_change, load_unchanged  # noqa: PLC0415
+    from .apply import apply_change, load_unchanged  # noqa: PLC0415
 
     platform, tool = _PLATFORM.search(text), _TOOL.search(text)
     options = SiteOptions(

@@ -8,19 +8,19 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import permutations, product
 
-from multicast_harness._internal.changes.needs.catalogue import corosync_needs
-from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.changes.planned.cluster import ALL_NODES
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
-from multicast_harness._internal.changes.planned.firewalls import CLUSTER_FILE, patch_proxmox_file
-from multicast_harness._internal.changes.planned.network import patch_network
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
+from ..needs.catalogue import corosync_needs
+from ..needs.delivery import Connection
+from ..needs.state import SiteState, link_addresses
+from .cluster import ALL_NODES
+from .files import NoPatchError, PlannedFiles
+from .firewalls import CLUSTER_FILE, patch_proxmox_file
+from .network import patch_network
 
 _Proposal = tuple[str, str, tuple[FilePatch, ...]]
 """The node, which is empty for a file of the whole cluster, the description of a change, and its patches."""

@@ -7,14 +7,14 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from difflib import SequenceMatcher
 
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.changes.planned.files import PlannedFiles, device_path
-from multicast_harness._internal.changes.planned.firewalls import RULE_FILES
-from multicast_harness._internal.changes.planned.network import host_network_files
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.secrets import HIDDEN, redact_file
 from multicast_harness._internal.site.changes import FilePatch, Hunk
+from ..needs.state import SiteState, link_addresses
+from .files import PlannedFiles, device_path
+from .firewalls import RULE_FILES
+from .network import host_network_files
 
 _IDENTIFIER = re.compile(
     r"[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|(?:[\da-f]{2}:){5}[\da-f]{2}", re.IGNORECASE

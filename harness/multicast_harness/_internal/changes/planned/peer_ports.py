@@ -10,14 +10,14 @@ from collections.abc import Iterator, Sequence
 from itertools import permutations
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.planned.files import unknown_lines
-from multicast_harness._internal.changes.planned.network_edits import rename_interface
 from multicast_harness._internal.emit.differences import parse_text, supports, write_change
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.changes import CommandStatus, SwitchCommands
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..needs.state import SiteState
+from .files import unknown_lines
+from .network_edits import rename_interface
 
 
 class SwitchPort(NamedTuple):

@@ -10,8 +10,6 @@ from itertools import chain
 
 from pydantic import ValidationError
 
-from multicast_harness._internal.changes.change_check.inputs.written_fix import with_commit
-from multicast_harness._internal.changes.planned.files import PlannedFiles, unknown_lines
 from multicast_harness._internal.emit.changes import profile_defaults
 from multicast_harness._internal.emit.comparison import ALLOWED, changed_values, comparable_settings
 from multicast_harness._internal.emit.differences import (
@@ -40,6 +38,8 @@ from multicast_harness._internal.site.changes import CommandStatus, SettingKey, 
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
 from multicast_harness._internal.site.port_trees import port_tree
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..change_check.inputs.written_fix import with_commit
+from .files import PlannedFiles, unknown_lines
 
 _USUAL_PREFIX = 24
 _TIMERS = frozenset({"membership_interval", "querier.query_interval"})

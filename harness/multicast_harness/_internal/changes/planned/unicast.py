@@ -4,17 +4,12 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.changes.needs.cluster_versions import installed_version
-from multicast_harness._internal.changes.planned.cluster import (
-    ALL_NODES,
-    copies_of,
-    parse_copy,
-    with_setting,
-)
-from multicast_harness._internal.changes.planned.files import NoPatchError, PlannedFiles
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
+from ..needs.cluster_versions import installed_version
+from .cluster import ALL_NODES, copies_of, parse_copy, with_setting
+from .files import NoPatchError, PlannedFiles
 
 _MULTICAST_KEYS = frozenset({"mcastaddr", "broadcast", "ttl"})
 """The settings of an interface that only multicast uses. Corosync rejects a TTL with any other transport."""

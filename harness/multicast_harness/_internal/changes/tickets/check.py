@@ -6,13 +6,6 @@ from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, S
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.changes.change_check.acceptance import Doubt, acceptance_key, selector
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.changes.tickets.planner import Check, Planner, Snapshot, switch_files
-from multicast_harness._internal.changes.tickets.report import TicketReport, report_fields
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.ingest.bundles import InputFileError, open_inputs
 from multicast_harness._internal.ingest.draft.progress import quote
@@ -22,6 +15,13 @@ from multicast_harness._internal.ingest.tickets.editor import Command
 from multicast_harness._internal.ingest.tickets.reading import Ticket, find_device, read_ticket
 from multicast_harness._internal.ingest.tickets.status import LineStatus, Outcome, TicketLine
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from ..change_check.acceptance import Doubt, acceptance_key, selector
+from ..change_check.blame import Culprit
+from ..change_check.check_result import CheckResult
+from ..change_check.line_diff import Unverified
+from ..change_check.report import ChangeReport
+from .planner import Check, Planner, Snapshot, switch_files
+from .report import TicketReport, report_fields
 
 Evaluate = Callable[[CheckResult], ChangeReport]
 _UNDONE = Outcome(

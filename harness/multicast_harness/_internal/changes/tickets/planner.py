@@ -12,10 +12,6 @@ from dataclasses import fields, is_dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_file
-from multicast_harness._internal.changes.change_check.network_models import SimulatedNetwork
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_parser import InputFile
@@ -26,6 +22,10 @@ from multicast_harness._internal.ingest.tickets.editor import Command, Editor, E
 from multicast_harness._internal.ingest.tickets.junos import JunosEditor
 from multicast_harness._internal.ingest.tickets.routeros import RouterOsEditor
 from multicast_harness._internal.ingest.tickets.status import Outcome
+from ..change_check.blame import Culprit
+from ..change_check.check_result import CheckResult
+from ..change_check.inputs.snapshot_files import read_file
+from ..change_check.network_models import SimulatedNetwork
 
 Check = Callable[[Site, Site], CheckResult]
 _Lines = list[tuple[str, Entry]]

@@ -7,14 +7,10 @@ from dataclasses import asdict, dataclass, fields
 from functools import cached_property
 from typing import Any
 
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.report import (
-    ChangeReport,
-    ReportSection,
-    describe_change,
-)
 from multicast_harness._internal.ingest.tickets.status import LineStatus, TicketLine
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from ..change_check.blame import Culprit
+from ..change_check.report import ChangeReport, ReportSection, describe_change
 
 
 def report_fields(report: ChangeReport) -> dict[str, Any]:

@@ -15,15 +15,6 @@ import click
 
 from multicast_harness._internal.api.auditing import audit
 from multicast_harness._internal.api.site_options import parse_site_options
-from multicast_harness._internal.cli.configs.audit_report import Report, format_data, format_html, format_text
-from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.selection import variants
-from multicast_harness._internal.cli.shared.site_options import site_options
-from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ExitCode, write_error
 from multicast_harness._internal.output import Kind, check_output_folder, write_output
@@ -32,6 +23,15 @@ from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant
 from multicast_harness._internal.search.audit import reproduction
 from multicast_harness._internal.search.audit.model import AuditResult
+from ..shared import common
+from ..shared.bundled import InputPath
+from ..shared.prediction_options import PredictionOptions, prediction_options
+from ..shared.progress import ProgressLine
+from ..shared.selection import variants
+from ..shared.site_options import site_options
+from ..shared.value_types import Duration
+from .audit_report import Report, format_data, format_html, format_text
+from .fix_inputs import scenario_argument, without_temporary_path
 
 _SCENARIO = Kind(name="scenario written by mcast audit", mark=reproduction.MARK)
 _HELP = """Try every single failure, and list those that stall, split or fence a corosync cluster.

@@ -10,11 +10,11 @@ from typing import Generic, TypeVar
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.output import Kind, check_output, write_output
 from multicast_harness._internal.site_options import FLAGS
+from ..shared import common
+from ..shared.site_options import site_options
 
 _F = TypeVar("_F", bound=Callable[..., object])
 _Result = TypeVar("_Result")

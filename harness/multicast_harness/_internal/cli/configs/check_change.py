@@ -11,21 +11,21 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.cli.configs.change_options import (
+from multicast_harness._internal.engine.runner.events import PhaseEntered
+from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.terminal import fit_terminal
+from ..shared.assumption_options import alternatives_option
+from ..shared.bundled import InputPath
+from ..shared.prediction_options import PredictionOptions, prediction_options
+from ..shared.progress import ProgressLine, announce
+from .change_options import (
     ReportFile,
     change_options,
     check_reports,
     usage_errors,
     warn_of_unused_acceptances,
 )
-from multicast_harness._internal.cli.shared.assumption_options import alternatives_option
-from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
-from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
-from multicast_harness._internal.engine.runner.events import PhaseEntered
-from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.terminal import fit_terminal
 
 if TYPE_CHECKING:
     from multicast_harness._internal.changes.change_check.report import ChangeReport
@@ -135,7 +135,7 @@ def command(  # noqa: PLR0913  one parameter for each option
 
     outputs = _outputs(markdown, junit, html)
     if lab:
-        from multicast_harness._internal.cli.shared import notices  # noqa: PLC0415  loads the backends
+        from ..shared import notices  # noqa: PLC0415  loads the backends
 
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
     progress = ProgressLine(sys.stderr, 1)
@@ -186,7 +186,7 @@ def _outputs(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
     if not (markdown or junit or html):
         return []
-    from multicast_harness._internal.cli.configs import change_formats as formats  # noqa: PLC0415  slow to import
+    from . import change_formats as formats  # noqa: PLC0415  slow to import
 
     choices = (
         ("--markdown", markdown, formats.MARKDOWN, formats.format_markdown),

@@ -6,9 +6,6 @@ import json
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.selection import variants
-from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.emit import data
 from multicast_harness._internal.emit.network import commands_from_defaults, switch_names
 from multicast_harness._internal.emit.rollout import format_precautions
@@ -17,6 +14,9 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.terminal import terminal_width
+from ..shared import common
+from ..shared.selection import variants
+from ..shared.value_types import PlatformChoice
 
 _EXAMPLES = """Print the configuration commands for a scenario's switch settings.
 

@@ -14,22 +14,6 @@ import click
 from multicast_harness._internal.api.fixing import find_fix, verify_fix
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.cli.configs.fix_inputs import scenario_argument, without_temporary_path
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.assumption_options import alternatives_option
-from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
-from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
-from multicast_harness._internal.cli.shared.results import most_severe
-from multicast_harness._internal.cli.shared.selection import check_backend, variants
-from multicast_harness._internal.cli.shared.site_options import site_options
-from multicast_harness._internal.cli.shared.value_types import Duration, PlatformChoice
-from multicast_harness._internal.cli.shared.write_fix_option import (
-    print_next_step,
-    write_fix_folder,
-    write_fix_option,
-)
 from multicast_harness._internal.emit import data
 from multicast_harness._internal.emit.text import wrap_instructions
 from multicast_harness._internal.engine.batch.coordinator import Batch
@@ -45,6 +29,18 @@ from multicast_harness._internal.search.fix.search import Fix, SearchResult
 from multicast_harness._internal.search.fix.verification import Verification
 from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap_lines
 from multicast_harness._internal.text import count
+from ..shared import common
+from ..shared.assumption_options import alternatives_option
+from ..shared.bundled import InputPath
+from ..shared.kernel_option import kernel_option
+from ..shared.prediction_options import PredictionOptions, prediction_options
+from ..shared.progress import ProgressLine, announce
+from ..shared.results import most_severe
+from ..shared.selection import check_backend, variants
+from ..shared.site_options import site_options
+from ..shared.value_types import Duration, PlatformChoice
+from ..shared.write_fix_option import print_next_step, write_fix_folder, write_fix_option
+from .fix_inputs import scenario_argument, without_temporary_path
 
 _MAX_SHOWN = 5
 _MAX_VALUE_LENGTH = 400

@@ -35,7 +35,7 @@ def scenario_argument(files: tuple[str, ...], options: SiteOptions = NO_OPTIONS)
             raise click.UsageError(f"{option} applies only to configuration files, not to a scenario")
         yield files[0]
         return
-    from multicast_harness._internal.cli.configs.importing import import_argument_files  # noqa: PLC0415  Scenarios need no parsers.
+    from .importing import import_argument_files  # noqa: PLC0415  Scenarios need no parsers.
 
     with tempfile.TemporaryDirectory(prefix=_FOLDER_PREFIX) as folder:
         path = Path(folder, f"imported{SUFFIX}")

@@ -15,9 +15,6 @@ from multicast_harness._internal.api.importing import draft_network, imported_te
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
 from multicast_harness._internal.changes.planned.origin import with_origin, without_origin
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.site_options import site_options
 from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
 from multicast_harness._internal.files import is_stream
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
@@ -50,6 +47,9 @@ from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.site.names import source_device
 from multicast_harness._internal.site_options import SiteOptions
+from ..shared import common
+from ..shared.bundled import InputPath
+from ..shared.site_options import site_options
 
 _JSON = Kind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
 _BYTE_ORDER_MARKS = {

@@ -10,22 +10,22 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from multicast_harness._internal.cli.configs.change_options import (
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.output import check_output_folder
+from multicast_harness._internal.scenario.file_names import SUFFIXES
+from multicast_harness._internal.terminal import terminal_width
+from ..shared import common
+from ..shared.bundled import InputPath
+from ..shared.progress import ProgressLine, announce
+from ..shared.site_options import site_options
+from ..shared.value_types import Duration
+from .change_options import (
     ReportFile,
     change_options,
     check_reports,
     usage_errors,
     warn_of_unused_acceptances,
 )
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
-from multicast_harness._internal.cli.shared.site_options import site_options
-from multicast_harness._internal.cli.shared.value_types import Duration
-from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import check_output_folder
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.terminal import terminal_width
 
 if TYPE_CHECKING:
     from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
@@ -135,9 +135,9 @@ def command(
     announce("rehearse: reading the configurations")
     # These imports take most of a second, so they come after the first progress message.
     from multicast_harness._internal.api.rehearsing import rehearse  # noqa: PLC0415
-    from multicast_harness._internal.cli.shared import notices  # noqa: PLC0415
     from multicast_harness._internal.rollouts.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
     from multicast_harness._internal.scenario.loader import SUFFIX  # noqa: PLC0415
+    from ..shared import notices  # noqa: PLC0415
 
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
@@ -195,8 +195,8 @@ def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> li
     """Return the report files that the user requested with ``--markdown``, ``--junit`` and ``--html``."""
     if not (markdown or junit or html):
         return []
-    from multicast_harness._internal.cli.configs import change_formats as formats  # noqa: PLC0415  slow to import
     from multicast_harness._internal.rollouts.rehearsal.page import format_page  # noqa: PLC0415
+    from . import change_formats as formats  # noqa: PLC0415  slow to import
 
     choices = (
         ("--markdown", markdown, formats.MARKDOWN, formats.format_rehearsal_markdown),

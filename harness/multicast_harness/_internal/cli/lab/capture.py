@@ -12,11 +12,11 @@ from typing import BinaryIO
 
 import click
 
-from multicast_harness._internal.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness._internal.engine.control import capturing, client, local_exec
 from multicast_harness._internal.errors import HostError, write_error
 from multicast_harness._internal.files import replacing
 from multicast_harness._internal.output import Kind, check_output
+from ..shared.lab_options import lab_option, select_lab
 
 _EXAMPLES = """Capture traffic in both directions on a node's interface or a switch port, until you press
 Ctrl-C.

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness._internal.engine.control import addresses, client
 from multicast_harness._internal.errors import ExitCode
+from ..shared.lab_options import lab_option, select_lab
 
 
 @click.command(name="down")

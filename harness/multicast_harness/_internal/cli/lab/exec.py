@@ -4,12 +4,8 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.cli.shared.lab_options import (
-    lab_option,
-    run_program,
-    select_lab,
-)
 from multicast_harness._internal.engine.control import client
+from ..shared.lab_options import lab_option, run_program, select_lab
 
 _EXAMPLES = """Run a program on a node, or in a switch's network namespace.
 

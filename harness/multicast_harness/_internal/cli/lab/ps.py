@@ -8,11 +8,11 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.engine.control import addresses, client
 from multicast_harness._internal.engine.control.addresses import NoLabError
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.name_matching import format_names
+from ..shared import common
 
 _HEAD = ("LAB", "SCENARIO", "AGE", "SPEED", "NODES", "SWITCHES")
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness._internal.engine.control import client
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..shared.lab_options import lab_option, select_lab
 
 _EXAMPLES = """Change a running lab. Each STEP can be any step of a scenario timeline, and uses the same
 syntax.

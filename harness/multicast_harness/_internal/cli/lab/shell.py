@@ -8,12 +8,8 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared.lab_options import (
-    lab_option,
-    run_program,
-    select_lab,
-)
 from multicast_harness._internal.engine.control import client
+from ..shared.lab_options import lab_option, run_program, select_lab
 
 
 @click.command(name="shell")

@@ -7,12 +7,12 @@ from typing import Any
 import click
 
 from multicast_harness._internal.analysis.verdicts.model import Matrix, Reception
-from multicast_harness._internal.cli.shared.lab_options import lab_option, select_lab
 from multicast_harness._internal.engine.control import client
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.reporting.text import grid
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..shared.lab_options import lab_option, select_lab
 
 _LOST = ".+"
 """The symbols that indicate packet loss in a reception table.

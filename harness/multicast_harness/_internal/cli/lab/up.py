@@ -8,13 +8,6 @@ from dataclasses import replace
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
-from multicast_harness._internal.cli.shared.host_control_option import host_control_option
-from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.lab_options import usage_hints
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.selection import check_backend, variants
 from multicast_harness._internal.engine.control import addresses
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.persistent_labs import LabRequest, name_of, start_lab
@@ -23,6 +16,13 @@ from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.plan.live_steps import LiveScenario, all_link_ends
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
+from ..shared import common
+from ..shared.heartbeat import HEARTBEAT
+from ..shared.host_control_option import host_control_option
+from ..shared.kernel_option import kernel_option
+from ..shared.lab_options import usage_hints
+from ..shared.progress import ProgressLine
+from ..shared.selection import check_backend, variants
 
 _EXAMPLES = """Build a scenario's network as a persistent lab for interactive use.
 

@@ -15,27 +15,19 @@ from multicast_harness._internal.api.diagnosing import DEFAULT_WITHIN_S, diagnos
 from multicast_harness._internal.case.presentation.text import case_lines
 from multicast_harness._internal.case.regression import SCENARIO, NoScenarioError
 from multicast_harness._internal.case.run import Case, CaseInterrupt
-from multicast_harness._internal.cli.live.read import file_lines, painter, report_unrecognised
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.notices import (
-    REPLICA_LIMITS,
-    note_missing_kernel,
-    show_preliminary,
-)
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option, site_options
-from multicast_harness._internal.cli.shared.value_types import Duration
-from multicast_harness._internal.cli.shared.write_fix_option import (
-    print_next_step,
-    write_fix_folder,
-    write_fix_option,
-)
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output, check_output_folder, is_same_file, write_output
 from multicast_harness._internal.reporting.html import target
 from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.loader import SUFFIX
+from ..shared import common
+from ..shared.bundled import InputPath
+from ..shared.notices import REPLICA_LIMITS, note_missing_kernel, show_preliminary
+from ..shared.progress import ProgressLine
+from ..shared.site_options import diagnosed_flow_option, site_options
+from ..shared.value_types import Duration
+from ..shared.write_fix_option import print_next_step, write_fix_folder, write_fix_option
+from .read import file_lines, painter, report_unrecognised
 
 _HELP = """Diagnose a cluster fault from the archives of mcast collect and the switch configurations.
 

@@ -15,9 +15,6 @@ import click
 
 from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
 from multicast_harness._internal.case.reading import Reading, apply_rules, qualify_excerpt
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.bundled import InputPath
-from multicast_harness._internal.cli.shared.site_options import diagnosed_flow_option
 from multicast_harness._internal.diagnosis import Cause, Evidence
 from multicast_harness._internal.diagnosis.formatting import format_locations
 from multicast_harness._internal.errors import ExitCode
@@ -31,6 +28,9 @@ from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.site.flows import parse_flow
 from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap, wrap_lines
 from multicast_harness._internal.text import abbreviate
+from ..shared import common
+from ..shared.bundled import InputPath
+from ..shared.site_options import diagnosed_flow_option
 
 _MAX_FACTS = 12
 _MAX_CAUSES = 5

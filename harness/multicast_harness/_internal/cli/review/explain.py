@@ -9,16 +9,16 @@ import click
 
 from multicast_harness._internal.analysis.explanation import lines
 from multicast_harness._internal.api.explaining import explain_run
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.selection import Overrides, plans, split, variants
-from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner import backends, plan_file
 from multicast_harness._internal.engine.runner.folder import PLAN, check_folder
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.text import explanation_data
 from multicast_harness._internal.terminal import terminal_width, wrap_lines
+from ..shared import common
+from ..shared.kernel_option import kernel_option
+from ..shared.selection import Overrides, plans, split, variants
+from ..shared.value_types import Duration
 
 _OPTIONS = {"sender": "--from", "receiver": "--to"}
 _EXAMPLES = """Trace a datagram hop by hop, and explain why each hop did or did not forward it.

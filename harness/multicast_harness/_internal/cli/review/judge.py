@@ -8,9 +8,6 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.results import Results
-from multicast_harness._internal.cli.shared.selection import variants
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.folder import PLAN, SOURCE, check_folder
 from multicast_harness._internal.engine.runner.stored_runs import evaluate_folder
@@ -19,6 +16,9 @@ from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.real_switch import check_device_access
 from multicast_harness._internal.plan.types.model import Plan
+from ..shared import common
+from ..shared.results import Results
+from ..shared.selection import variants
 
 _EXAMPLES = """Re-evaluate a run from its run folder, without a lab. The folder can be copied to another host.
 

@@ -12,9 +12,6 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
-from multicast_harness._internal.cli.shared.results import format_counts, most_severe
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import is_same_file
 from multicast_harness._internal.reporting.html import target
@@ -27,6 +24,9 @@ from multicast_harness._internal.testing.sharding.merge import MergedResults, me
 from multicast_harness._internal.testing.sharding.record import NAME, RunResult, files
 from multicast_harness._internal.testing.sharding.search import Search, search
 from multicast_harness._internal.text import abbreviate
+from ..shared import common
+from ..shared.inputs import beside, run_inputs
+from ..shared.results import format_counts, most_severe
 
 _HELP = """Merge the results of jobs that ran with --shard into one HTML report and one JUnit file.
 

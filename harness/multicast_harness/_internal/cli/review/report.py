@@ -11,9 +11,6 @@ from typing import Any
 import click
 
 from multicast_harness._internal.changes.advice import advice_for, declared_advice
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.inputs import beside, run_inputs
-from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.runner.attempts import is_superseded
 from multicast_harness._internal.engine.runner.folder import RECORDS
 from multicast_harness._internal.engine.runner.stored_runs import folders, load
@@ -23,6 +20,9 @@ from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.html.masking import Mask
 from multicast_harness._internal.reporting.html.report import Run, customer_report, report
 from multicast_harness._internal.reporting.results import load_test_result
+from ..shared import common
+from ..shared.inputs import beside, run_inputs
+from ..shared.progress import ProgressLine
 
 _MERGE = "merge"
 _MAX_IN_MEMORY = 2
@@ -60,7 +60,7 @@ class _Report(click.Command):
     ) -> click.Context:
         if args[:1] != [_MERGE]:
             return super().make_context(info_name, args, parent, **extra)
-        from multicast_harness._internal.cli.review import merge  # noqa: PLC0415  needed only for sharded runs
+        from . import merge  # noqa: PLC0415  needed only for sharded runs
 
         if any(folders(Path(_MERGE))) and not merge.has_records(map(Path, args[1:])):
             return super().make_context(info_name, args, parent, **extra)

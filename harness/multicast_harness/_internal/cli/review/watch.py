@@ -13,10 +13,6 @@ import click
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.api.inspecting import inspector_for
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.results import Results
-from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants, warn
 from multicast_harness._internal.engine.runner import backends, plan_file
 from multicast_harness._internal.engine.runner.folder import (
     DEFAULT_PARENT,
@@ -33,6 +29,10 @@ from multicast_harness._internal.reporting.timeline.builder import build_timelin
 from multicast_harness._internal.reporting.timeline.model import RunTimeline
 from multicast_harness._internal.reporting.tui.keyboard import Keyboard
 from multicast_harness._internal.reporting.tui.lines import printable
+from ..shared import common
+from ..shared.kernel_option import kernel_option
+from ..shared.results import Results
+from ..shared.selection import Overrides, plans, variants, warn
 
 if TYPE_CHECKING:  # importing it loads the rendering libraries
     from multicast_harness._internal.reporting.tui.feeds import Feed

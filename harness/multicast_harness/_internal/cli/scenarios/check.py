@@ -10,8 +10,6 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.selection import find_scenario_files, warn
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
 from multicast_harness._internal.engine.runner.program_checks import check_program_files
@@ -24,6 +22,8 @@ from multicast_harness._internal.reporting.text.assumptions import block, counte
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles import loader as profiles
 from multicast_harness._internal.terminal import fit_terminal
+from ..shared import common
+from ..shared.selection import find_scenario_files, warn
 
 _MAX_FAULTS_SHOWN = 6
 _VLAN_BOUNDARIES = frozenset({DisconnectionKind.VLAN_MISSING, DisconnectionKind.VLAN_NOT_ALLOWED})

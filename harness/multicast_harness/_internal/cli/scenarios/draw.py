@@ -9,10 +9,6 @@ from tempfile import TemporaryDirectory
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.inputs import run_inputs
-from multicast_harness._internal.cli.shared.selection import Overrides, plans, split, variants
-from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.folder import PLAN
 from multicast_harness._internal.errors import ExitCode, HostError
@@ -24,6 +20,10 @@ from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.diagram.svg import svg
 from multicast_harness._internal.scenario import topology
 from multicast_harness._internal.scenario.loader import SUFFIX
+from ..shared import common
+from ..shared.inputs import run_inputs
+from ..shared.selection import Overrides, plans, split, variants
+from ..shared.value_types import Duration
 
 _EXAMPLES = """Draw a scenario's network: its switches, routers and nodes, and the links between them.
 

@@ -11,8 +11,6 @@ from pathlib import Path
 import click
 
 from multicast_harness import shipped
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.bundled import MODELINE_PREFIX, modeline
 from multicast_harness._internal.errors import ExitCode, write_error
 from multicast_harness._internal.name_matching import resolve_name
 from multicast_harness._internal.output import OverwriteError, write_output
@@ -22,6 +20,8 @@ from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.terminal import fit_terminal, wrap
 from multicast_harness._internal.text import count
+from ..shared import common
+from ..shared.bundled import MODELINE_PREFIX, modeline
 
 _HELP = """List the bundled scenarios by symptom, or copy one to run and edit it.
 

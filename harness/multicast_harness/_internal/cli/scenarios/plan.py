@@ -6,10 +6,10 @@ import json
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.serialize.text import as_json, describe
+from ..shared import common
+from ..shared.selection import Overrides, plans, variants
 
 _EXAMPLES = """Print the plan of each variant, with every port, MAC address, IP address, group and time
 resolved.

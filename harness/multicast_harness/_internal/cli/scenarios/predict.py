@@ -9,15 +9,6 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.assumption_options import (
-    alternatives_option,
-    alternatives_tester,
-    no_cache_option,
-)
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.results import Results
-from multicast_harness._internal.cli.shared.selection import Overrides, plans, variants, warn
 from multicast_harness._internal.engine.batch.processes import answers, in_index_order
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.events import Finished, PhaseEntered, ignore
@@ -25,6 +16,11 @@ from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
+from ..shared import common
+from ..shared.assumption_options import alternatives_option, alternatives_tester, no_cache_option
+from ..shared.progress import ProgressLine
+from ..shared.results import Results
+from ..shared.selection import Overrides, plans, variants, warn
 
 _EXAMPLES = """Predict the result of each variant with the model, which runs a lab's protocol code in virtual
 time.

@@ -11,31 +11,6 @@ from typing import TYPE_CHECKING
 import click
 
 from multicast_harness._internal.api.inspecting import inspector_for
-from multicast_harness._internal.cli.scenarios.run_records import RunBookkeeper, parse_shard_option
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.assumption_options import (
-    alternatives_option,
-    alternatives_tester,
-    no_cache_option,
-)
-from multicast_harness._internal.cli.shared.host_control_option import host_control_option
-from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.other_hosts import (
-    allow_other_hosts_option,
-    can_prompt,
-    confirmation,
-)
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.results import Results
-from multicast_harness._internal.cli.shared.selection import (
-    Overrides,
-    capture,
-    plans,
-    resolve_captures,
-    variants,
-    warn,
-)
-from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.common.real_switch import RealSwitch
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.dispatch import Runs
@@ -46,6 +21,16 @@ from multicast_harness._internal.engine.runner.real_switch import attach_real_sw
 from multicast_harness._internal.engine.runner.session import RunRequest, order_backends
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
+from ..shared import common
+from ..shared.assumption_options import alternatives_option, alternatives_tester, no_cache_option
+from ..shared.host_control_option import host_control_option
+from ..shared.kernel_option import kernel_option
+from ..shared.other_hosts import allow_other_hosts_option, can_prompt, confirmation
+from ..shared.progress import ProgressLine
+from ..shared.results import Results
+from ..shared.selection import Overrides, capture, plans, resolve_captures, variants, warn
+from ..shared.value_types import Duration
+from .run_records import RunBookkeeper, parse_shard_option
 
 if TYPE_CHECKING:
     from multicast_harness._internal.testing.sharding.partition import Shard
@@ -80,7 +65,7 @@ def _check_html_option(_context: click.Context, _option: click.Parameter, html: 
 def _check_junit_option(_context: click.Context, _option: click.Parameter, file: Path | None) -> Path | None:
     """Reject the ``--junit`` option before any run starts if the output file cannot be written."""
     if file is not None:
-        from multicast_harness._internal.cli.scenarios.junit import check_junit  # noqa: PLC0415  needed only with --junit
+        from .junit import check_junit  # noqa: PLC0415  needed only with --junit
 
         check_junit(file)
     return file
@@ -243,7 +228,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     ledger.close()
     _write_page(html, results)
     if junit is not None:
-        from multicast_harness._internal.cli.scenarios.junit import write_junit  # noqa: PLC0415  needed only with --junit
+        from .junit import write_junit  # noqa: PLC0415  needed only with --junit
 
         write_junit(results.outcomes, backend, junit)
     return ended if chosen else ExitCode.PASSED

@@ -9,16 +9,16 @@ from typing import Any
 import click
 
 from multicast_harness._internal.api.searching import search_faults
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.host_control_option import host_control_option
-from multicast_harness._internal.cli.shared.kernel_option import kernel_option
-from multicast_harness._internal.cli.shared.notices import note_missing_kernel
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.search.faults.loop import DEFAULT_SCHEDULES, Budget
 from multicast_harness._internal.search.faults.space import KINDS, Faults
+from ..shared import common
+from ..shared.host_control_option import host_control_option
+from ..shared.kernel_option import kernel_option
+from ..shared.notices import note_missing_kernel
+from ..shared.progress import ProgressLine
+from ..shared.value_types import Duration
 
 _HELP = """Search for a sequence of faults that violates a scenario's expectations.
 

@@ -8,10 +8,6 @@ import sys
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.prediction_options import PredictionOptions, prediction_options
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.selection import variants
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.text.assumptions import overview
@@ -19,6 +15,10 @@ from multicast_harness._internal.terminal import fit_terminal, terminal_width
 from multicast_harness._internal.testing.what_if import table
 from multicast_harness._internal.testing.what_if.answer import Row, answers
 from multicast_harness._internal.testing.what_if.question import OPTION, Question, Setting, read_axes
+from ..shared import common
+from ..shared.prediction_options import PredictionOptions, prediction_options
+from ..shared.progress import ProgressLine
+from ..shared.selection import variants
 
 MAX_COMBINATIONS = 10_000
 _MAX_REJECTIONS = 10

@@ -17,11 +17,6 @@ from random import Random
 
 import click
 
-from multicast_harness._internal.cli.setup.profiles import describe_value, load_profile
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.other_hosts import allow_other_hosts_option, confirmation
-from multicast_harness._internal.cli.shared.progress import ProgressLine, announce
-from multicast_harness._internal.cli.shared.value_types import Duration
 from multicast_harness._internal.engine.common.real_switch import parse_switch_mac
 from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S, Survey
 from multicast_harness._internal.errors import ArgumentError, ExitCode, HostError
@@ -36,6 +31,11 @@ from multicast_harness._internal.testing.calibration.profile_file import (
     differs,
     format_profile,
 )
+from ..shared import common
+from ..shared.other_hosts import allow_other_hosts_option, confirmation
+from ..shared.progress import ProgressLine, announce
+from ..shared.value_types import Duration
+from .profiles import describe_value, load_profile
 
 _HELP = """Measure how a switch handles multicast, and write a profile for it.
 

@@ -7,10 +7,10 @@ from dataclasses import asdict
 
 import click
 
-from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.engine.host_checks import Finding, run_host_checks
 from multicast_harness._internal.engine.readiness import assess_uses
 from multicast_harness._internal.errors import ExitCode
+from ..shared import common
 
 _LABS_SUPPORTED = "labs can run on this host"
 _LABS_UNSUPPORTED = "labs cannot run on this host; mcast predict gives the same results without a lab"

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
-from multicast_harness._internal.cli.shared.progress import ProgressLine
-from multicast_harness._internal.cli.shared.selection import find_scenario_files
 from multicast_harness._internal.engine.images import cache, preparation
 from multicast_harness._internal.engine.images.limits import MEGABYTE
 from multicast_harness._internal.errors import ExitCode, ImageError, write_error
 from multicast_harness._internal.image_sources import SYNTAX, ImageSource, parse_source
 from multicast_harness._internal.plan.build import build_all
+from ..shared import common
+from ..shared.command_group import SuggestingGroup
+from ..shared.progress import ProgressLine
+from ..shared.selection import find_scenario_files
 
 _SHOWN_DIGITS = 12
 _HELP = f"""Prepare, list and remove the images that nodes run from.

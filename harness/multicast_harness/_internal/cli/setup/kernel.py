@@ -8,12 +8,12 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.command_group import SuggestingGroup
-from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.kernels import building, cache
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.net.sockets.platform import cores
+from ..shared import common
+from ..shared.command_group import SuggestingGroup
+from ..shared.progress import ProgressLine
 
 _HELP = """Build and list kernels for labs in virtual time (--backend virtual).
 

@@ -12,9 +12,6 @@ from pathlib import Path
 import click
 
 from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.cli.setup.profiles import load_profile
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.progress import ProgressLine
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
@@ -31,6 +28,9 @@ from multicast_harness._internal.testing.platforms.catalogue import (
     write_scenario,
 )
 from multicast_harness._internal.testing.platforms.outcome import columns
+from ..shared import common
+from ..shared.progress import ProgressLine
+from .profiles import load_profile
 
 _MAX_DELAY_S = 10.0
 """The longest acceptable scheduling delay, in scenario seconds. It equals the precision of the table."""

@@ -12,7 +12,6 @@ from textwrap import wrap
 
 import click
 
-from multicast_harness._internal.cli.shared import common
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
@@ -20,6 +19,7 @@ from multicast_harness._internal.scenario.profiles.loader import FOLDER, OPTIONA
 from multicast_harness._internal.scenario.profiles.model import Value
 from multicast_harness._internal.scenario.source.duration import text as duration_text
 from multicast_harness._internal.site_options import resolve_platform
+from ..shared import common
 
 _EXAMPLES = f"""Show how each platform handles multicast by default.
 

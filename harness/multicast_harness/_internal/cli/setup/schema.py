@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import click
 
-from multicast_harness._internal.cli.shared import common
-from multicast_harness._internal.cli.shared.bundled import modeline, schema_file
 from multicast_harness._internal.errors import ExitCode
+from ..shared import common
+from ..shared.bundled import modeline, schema_file
 
 _EXAMPLES = """Print the yaml-language-server comment that points editors to the schema for scenario files.
 

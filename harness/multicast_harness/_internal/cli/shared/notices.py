@@ -6,9 +6,9 @@ from collections.abc import Iterable
 
 import click
 
-from multicast_harness._internal.cli.shared.progress import announce
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.terminal import fit_terminal
+from .progress import announce
 
 REPLICA_LIMITS = "the lab runs in real time, which takes minutes, and may lack VLANs and bonds"
 

@@ -7,8 +7,8 @@ from collections.abc import Callable
 
 import click
 
-from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
 from multicast_harness._internal.engine.netns.external.survey import ALLOW_OTHER_HOSTS, Survey
+from .heartbeat import HEARTBEAT
 
 allow_other_hosts_option = click.option(
     ALLOW_OTHER_HOSTS,

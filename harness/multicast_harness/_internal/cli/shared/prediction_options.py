@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from multicast_harness._internal.cli.shared.assumption_options import no_cache_option
 from multicast_harness._internal.engine.batch.cache import Cache
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner import backends
+from .assumption_options import no_cache_option
 
 if TYPE_CHECKING:
     from multicast_harness._internal.engine.batch.dask_cluster import Cluster

@@ -13,8 +13,6 @@ from typing import TextIO, assert_never
 
 import click
 
-from multicast_harness._internal.cli.shared.common import is_quiet
-from multicast_harness._internal.cli.shared.heartbeat import HEARTBEAT
 from multicast_harness._internal.engine.runner.events import (
     Event,
     Finished,
@@ -23,6 +21,8 @@ from multicast_harness._internal.engine.runner.events import (
     Progress,
     Queued,
 )
+from .common import is_quiet
+from .heartbeat import HEARTBEAT
 
 _SILENT_S = 1.0
 _REDRAW_S = 0.1

@@ -110,7 +110,7 @@ class Results:
         if not self._wants_json:
             click.echo(self._text(self._with_options(event.outcome)))
             self._held.add(event.outcome.plan.name)
-        from multicast_harness._internal.cli.shared.lab_options import usage_hints  # noqa: PLC0415  needed only with --hold
+        from .lab_options import usage_hints  # noqa: PLC0415  needed only with --hold
 
         nodes = tuple(host.name for host in event.outcome.plan.nodes if not host.node)
         ways = f"\n{usage_hints(event.lab, nodes)}" if event.lab else ""

@@ -11,7 +11,6 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.cli.shared.bundled import find_bundled_copy
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
 from multicast_harness._internal.errors import ArgumentError, Problem, ScenarioError
@@ -22,6 +21,7 @@ from multicast_harness._internal.scenario.missing_files import describe_missing
 from multicast_harness._internal.scenario.ownership import describe_skipped_files, is_scenario_file
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.scenario.variant_path import split as split  # noqa: PLC0414  re-exported
+from .bundled import find_bundled_copy
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

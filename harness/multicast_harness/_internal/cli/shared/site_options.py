@@ -8,11 +8,11 @@ from typing import Any, TypeVar
 import click
 
 from multicast_harness._internal.api.site_options import FENCING_POLICIES, platform_names
-from multicast_harness._internal.cli.shared.value_types import PlatformChoice
 from multicast_harness._internal.image_sources import SYNTAX as IMAGE_SYNTAX
 from multicast_harness._internal.site.flows import SYNTAX
 from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES
 from multicast_harness._internal.site_options import FLAGS, MULTICAST_STATES
+from .value_types import PlatformChoice
 
 _F = TypeVar("_F", bound=Callable[..., object])
 _NEED_SYNTAX = "tcp|udp:ADDRESS:PORT[,from=NODE][,size=BYTES]"

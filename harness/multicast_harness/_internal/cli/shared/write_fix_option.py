@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from multicast_harness._internal.cli.shared import common
+from . import common
 
 if TYPE_CHECKING:
     from multicast_harness._internal.changes.planned.folder import WrittenFix

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.facts.event_kinds import (
     NO_ACTIVE_MEMBER,
     EventKind,
 )
 from multicast_harness._internal.facts.logs import LogEvent
+from .types import Timeline
 
 K = EventKind
 _RECENT_S = 86400.0

@@ -13,14 +13,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from difflib import SequenceMatcher
 
-from multicast_harness._internal.diagnosis.cause_types import Cause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import (
-    clock_shift,
-    device_of,
-    first_failure,
-)
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import log_offset
 from multicast_harness._internal.facts.log_context import (
     LogContext,
     MessageTemplate,
@@ -29,6 +21,10 @@ from multicast_harness._internal.facts.log_context import (
 from multicast_harness._internal.facts.logs import LogEvent
 from multicast_harness._internal.facts.observation import Place
 from multicast_harness._internal.facts.pacemaker import PACEMAKER_PROGRAMS
+from ..cause_types import Cause
+from ..fact_index import FactIndex
+from .context import clock_shift, device_of, first_failure
+from .switch_triggers import log_offset
 
 _MAX_LINES = 5
 _MIN_SCORE = 2.0

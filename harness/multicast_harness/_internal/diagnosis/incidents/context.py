@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.merge import shift_to_year
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Timeline
 from multicast_harness._internal.facts.event_kinds import HOST_EVENTS
 from multicast_harness._internal.facts.log_context import LogContext
 from multicast_harness._internal.facts.logs import LogEvent, classify_event
+from ..fact_index import FactIndex
+from .merge import shift_to_year
+from .types import Incident, Timeline
 
 
 def first_failure(incident: Incident) -> LogEvent:

@@ -6,8 +6,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Timeline
-from multicast_harness._internal.diagnosis.traffic import Traffic
 from multicast_harness._internal.facts import ClusterLink, ClusterSeen, Fact
 from multicast_harness._internal.facts.hosts import CorosyncUnreachable, KnetLink
 from multicast_harness._internal.facts.logs import (
@@ -16,6 +14,8 @@ from multicast_harness._internal.facts.logs import (
     NodeLog,
     SuspendedCorosync,
 )
+from ..traffic import Traffic
+from .types import Incident, Timeline
 
 SAME_STATE_S = 600.0
 """The period within which the outputs of several nodes are taken to describe one state."""

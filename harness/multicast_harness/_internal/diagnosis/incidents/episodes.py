@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import find_activities
-from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
 from multicast_harness._internal.facts.event_kinds import NETWORKING_OFF
 from multicast_harness._internal.facts.logs import EventKind, LogEvent
 from multicast_harness._internal.facts.triggers import TriggerKind
+from ..fact_index import FactIndex
+from .context import find_activities
+from .tracker import HOST_RESET
 
 K = EventKind
 _STARTS = {

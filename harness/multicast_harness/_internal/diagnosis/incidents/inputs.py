@@ -5,18 +5,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.incidents.alarms import select_alarming
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    is_whole_now,
-    without_past_incidents,
-)
-from multicast_harness._internal.diagnosis.incidents.timeline import build_timeline
-from multicast_harness._internal.diagnosis.incidents.types import Timeline
-from multicast_harness._internal.diagnosis.traffic import Traffic
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.hosts import Interface
 from multicast_harness._internal.facts.log_context import LogContext
 from multicast_harness._internal.facts.logs import EventKind, NodeLog
+from ..traffic import Traffic
+from .alarms import select_alarming
+from .current_state import is_whole_now, without_past_incidents
+from .timeline import build_timeline
+from .types import Timeline
 
 
 def find_timeline(facts: Sequence[Fact], traffic: Traffic, contexts: Sequence[LogContext]) -> Timeline:

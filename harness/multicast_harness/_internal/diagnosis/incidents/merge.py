@@ -10,11 +10,11 @@ from itertools import pairwise
 from statistics import median_low
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.diagnosis.incidents.procedures import find_unfinished
 from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS, LineOrder
 from multicast_harness._internal.facts.logs import EventKind, LogEvent, NodeLog
 from multicast_harness._internal.facts.procedures import UnfinishedProcedure
 from multicast_harness._internal.facts.text import format_duration, name_node
+from .procedures import find_unfinished
 
 K = EventKind
 _MIN_SKEW_S = 2.0

@@ -5,35 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import first_failure, onset_time
-from multicast_harness._internal.diagnosis.incidents.reboots import find_reboots
-from multicast_harness._internal.diagnosis.incidents.switch_clock import (
-    DETECTION_S,
-    NEAR_S,
-    RECOVERY_S,
-    align_log,
-    zone_offset,
-)
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
-    SwitchEvidence,
-    UsedPort,
-    is_same_port,
-    switch_evidence,
-)
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import (
-    PortOutage,
-    pair_port_events,
-    switch_views,
-)
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
 from multicast_harness._internal.facts import Fact, Family, QuerierSeen, Snooping
 from multicast_harness._internal.facts.logs import EventKind
 from multicast_harness._internal.facts.switch_state import SwitchEventKind
 from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
 from multicast_harness._internal.site.devices import Device, State
 from multicast_harness._internal.site.names import match_device_name
+from ..cluster_ports import ClusterPorts
+from ..fact_index import FactIndex
+from .context import first_failure, onset_time
+from .reboots import find_reboots
+from .switch_clock import DETECTION_S, NEAR_S, RECOVERY_S, align_log, zone_offset
+from .switch_evidence import SwitchEvidence, UsedPort, is_same_port, switch_evidence
+from .switch_triggers import PortOutage, pair_port_events, switch_views
+from .types import Incident, Scope
 
 _MAX_EXPIRY_S = 600.0
 """The longest time from the last query until a switch has forgotten both the querier and the members."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
-from multicast_harness._internal.diagnosis.incidents.types import Incident
 from multicast_harness._internal.facts.logs import EventKind, LogEvent
 from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
+from ..fact_index import FactIndex
+from .tracker import HOST_RESET
+from .types import Incident
 
 K = EventKind
 _FENCING_S = 90.0

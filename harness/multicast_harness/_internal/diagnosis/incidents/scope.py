@@ -6,9 +6,6 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness._internal.diagnosis.incidents.merge import Coverage, MergedLogs
-from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
 from multicast_harness._internal.facts.event_kinds import (
     FENCING_FAILED,
     MEMBER_LOST,
@@ -20,6 +17,9 @@ from multicast_harness._internal.facts.logs import (
 )
 from multicast_harness._internal.facts.text import name_nodes
 from multicast_harness._internal.text import join_names
+from .merge import Coverage, MergedLogs
+from .tracker import HOST_RESET
+from .types import Incident, Scope
 
 K = EventKind
 NO_EFFECT = "no node is logged as having left the cluster"

@@ -18,19 +18,6 @@ from enum import Enum
 from functools import partial
 from typing import NamedTuple
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import calendar_shift, onset_time
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    SAME_STATE_S,
-    latest_status,
-    status_time,
-)
-from multicast_harness._internal.diagnosis.incidents.episodes import Episode, find_episodes
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
-    SwitchEvidence,
-    UsedPort,
-)
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
 from multicast_harness._internal.facts.event_kinds import EventKind
 from multicast_harness._internal.facts.switch_state import (
     PortState,
@@ -39,6 +26,12 @@ from multicast_harness._internal.facts.switch_state import (
     SwitchTime,
 )
 from multicast_harness._internal.facts.triggers import TriggerKind
+from ..fact_index import FactIndex
+from .context import calendar_shift, onset_time
+from .current_state import SAME_STATE_S, latest_status, status_time
+from .episodes import Episode, find_episodes
+from .switch_evidence import SwitchEvidence, UsedPort
+from .types import Incident, Scope
 
 K = EventKind
 TOLERANCE_S = 4.0

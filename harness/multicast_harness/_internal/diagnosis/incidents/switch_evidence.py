@@ -5,18 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite
-from multicast_harness._internal.diagnosis.cluster_ports import (
-    Attachment,
-    ClusterPorts,
-    may_carry,
-)
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    ClusterPath,
-    cluster_paths,
-)
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.switch_state import (
     PortCounters,
@@ -34,6 +22,11 @@ from multicast_harness._internal.site.names import (
     mentions,
     source_device,
 )
+from ..cause_types import FaultSite
+from ..cluster_ports import Attachment, ClusterPorts, may_carry
+from ..fact_index import FactIndex
+from ..topics.hosts.host_paths import ClusterPath, cluster_paths
+from .types import Incident, Scope
 
 UNNAMED = "the switch"
 

@@ -6,11 +6,20 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import onset_time
-from multicast_harness._internal.diagnosis.incidents.current_state import SAME_STATE_S
-from multicast_harness._internal.diagnosis.incidents.episodes import find_episodes
-from multicast_harness._internal.diagnosis.incidents.switch_clock import (
+from multicast_harness._internal.facts import Fact
+from multicast_harness._internal.facts.event_kinds import EventKind
+from multicast_harness._internal.facts.logs import LogEvent
+from multicast_harness._internal.facts.switch_state import (
+    PortState,
+    SwitchEvent,
+    SwitchEventKind,
+)
+from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
+from ..fact_index import FactIndex
+from .context import onset_time
+from .current_state import SAME_STATE_S
+from .episodes import find_episodes
+from .switch_clock import (
     MIN_BOOT_S,
     NEAR_S,
     TOLERANCE_S,
@@ -23,21 +32,8 @@ from multicast_harness._internal.diagnosis.incidents.switch_clock import (
     recovery_time,
     shared_carrier_loss,
 )
-from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
-    SwitchEvidence,
-    UsedPort,
-    switch_evidence,
-)
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
-from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.event_kinds import EventKind
-from multicast_harness._internal.facts.logs import LogEvent
-from multicast_harness._internal.facts.switch_state import (
-    PortState,
-    SwitchEvent,
-    SwitchEventKind,
-)
-from multicast_harness._internal.facts.triggers import Trigger, TriggerKind
+from .switch_evidence import SwitchEvidence, UsedPort, switch_evidence
+from .types import Incident, Scope
 
 _RESTART_KINDS = frozenset({SwitchEventKind.RELOAD, SwitchEventKind.RESTARTED})
 _MAX_COLLECTION_DELAY_S = 86400.0

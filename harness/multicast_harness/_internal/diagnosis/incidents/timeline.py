@@ -8,19 +8,6 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from itertools import pairwise
 
-from multicast_harness._internal.diagnosis.incidents.exits import AFTER_ERROR, mark_error_exits
-from multicast_harness._internal.diagnosis.incidents.merge import MergedLogs, merge_logs
-from multicast_harness._internal.diagnosis.incidents.planned_changes import (
-    without_planned_changes,
-)
-from multicast_harness._internal.diagnosis.incidents.scope import NO_EFFECT, departures, localise
-from multicast_harness._internal.diagnosis.incidents.tracker import Tracker
-from multicast_harness._internal.diagnosis.incidents.types import (
-    Incident,
-    LinkOutage,
-    Scope,
-    Timeline,
-)
 from multicast_harness._internal.facts.event_kinds import (
     HOST_EVENTS,
     MEMBER_LOST,
@@ -34,6 +21,12 @@ from multicast_harness._internal.facts.logs import (
 )
 from multicast_harness._internal.facts.text import format_duration, name_nodes
 from multicast_harness._internal.facts.traffic import MAX_KNET_OVERHEAD
+from .exits import AFTER_ERROR, mark_error_exits
+from .merge import MergedLogs, merge_logs
+from .planned_changes import without_planned_changes
+from .scope import NO_EFFECT, departures, localise
+from .tracker import Tracker
+from .types import Incident, LinkOutage, Scope, Timeline
 
 K = EventKind
 _QUIET_S = 120.0

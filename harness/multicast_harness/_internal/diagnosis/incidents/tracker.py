@@ -8,8 +8,6 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from itertools import chain
 
-from multicast_harness._internal.diagnosis.incidents.merge import MergedLogs
-from multicast_harness._internal.diagnosis.incidents.types import LinkOutage, NodeState
 from multicast_harness._internal.facts.event_kinds import (
     CPG_BLOCKED,
     HOST_EVENTS,
@@ -21,6 +19,8 @@ from multicast_harness._internal.facts.event_kinds import (
 )
 from multicast_harness._internal.facts.logs import LogEvent
 from multicast_harness._internal.site.corosync_messages import is_link_recovery
+from .merge import MergedLogs
+from .types import LinkOutage, NodeState
 
 K = EventKind
 HOST_RESET = "the host restarted without a shutdown"

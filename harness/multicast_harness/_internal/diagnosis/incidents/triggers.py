@@ -9,24 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import first_failure, onset_time
-from multicast_harness._internal.diagnosis.incidents.episodes import Episode, find_episodes
-from multicast_harness._internal.diagnosis.incidents.inputs import cluster_interfaces
-from multicast_harness._internal.diagnosis.incidents.querier_absence import find_querier_absence
-from multicast_harness._internal.diagnosis.incidents.reboots import find_vote_shortage
-from multicast_harness._internal.diagnosis.incidents.scope import (
-    is_deliberate_fencing,
-    pause_duration_s,
-)
-from multicast_harness._internal.diagnosis.incidents.switch_clock import (
-    NEAR_S,
-    RECOVERY_S,
-    TOLERANCE_S,
-)
-from multicast_harness._internal.diagnosis.incidents.switch_triggers import find_switch_triggers
-from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
-from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
 from multicast_harness._internal.facts.event_kinds import (
     HOST_EVENTS,
     NETWORKING_OFF,
@@ -35,6 +17,17 @@ from multicast_harness._internal.facts.event_kinds import (
 from multicast_harness._internal.facts.hosts import Interface
 from multicast_harness._internal.facts.logs import EventKind, LogEvent
 from multicast_harness._internal.facts.triggers import Fit, Trigger, TriggerKind
+from ..fact_index import FactIndex
+from .context import first_failure, onset_time
+from .episodes import Episode, find_episodes
+from .inputs import cluster_interfaces
+from .querier_absence import find_querier_absence
+from .reboots import find_vote_shortage
+from .scope import is_deliberate_fencing, pause_duration_s
+from .switch_clock import NEAR_S, RECOVERY_S, TOLERANCE_S
+from .switch_triggers import find_switch_triggers
+from .tracker import HOST_RESET
+from .types import Incident, Scope
 
 K = EventKind
 _CLOCK_S = 2.0

@@ -9,12 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnosis.causes import Cause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.ranking import cited_facts
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import cluster_paths
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import latency_weight
 from multicast_harness._internal.facts import Fact, Pinged
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import (
@@ -31,6 +25,12 @@ from multicast_harness._internal.facts.hosts import (
 )
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.traffic import COROSYNC_PORT
+from ..causes import Cause
+from ..fact_index import FactIndex
+from ..ranking import cited_facts
+from ..topics.hosts.host_paths import cluster_paths
+from ..topics.hosts.host_state import HostState, host_states
+from ..topics.hosts.quality_findings import latency_weight
 
 _MANY_EVENTS = 25
 """The number of link failures or lost tokens that years of reboots and maintenance rarely reach."""

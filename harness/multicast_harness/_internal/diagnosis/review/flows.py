@@ -4,11 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.flow_inference import is_housekeeping
-from multicast_harness._internal.diagnosis.topics.firewall.flows import reply_flow
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import host_firewalls
-from multicast_harness._internal.diagnosis.topics.hosts.endpoints import flow_endpoints
 from multicast_harness._internal.facts import Fact, Filtered, HostFilter
 from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.facts.flows import MembershipList
@@ -16,6 +11,11 @@ from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import RouteTable, UdpSocket
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.site.flows import FlowOrigin
+from ..fact_index import FactIndex
+from ..flow_inference import is_housekeeping
+from ..topics.firewall.flows import reply_flow
+from ..topics.firewall.host_firewall import host_firewalls
+from ..topics.hosts.endpoints import flow_endpoints
 
 _RECEIVER_STATE: dict[type[Fact], str] = {
     FirewallRules: "firewall",

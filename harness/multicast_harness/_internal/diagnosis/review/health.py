@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import (
-    SAME_STATE_S,
-    is_whole_now,
-    latest_status,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.endpoints import flow_endpoints
-from multicast_harness._internal.diagnosis.topics.vrrp.state import has_one_master
 from multicast_harness._internal.facts import ClusterLink, ClusterSeen
+from ..fact_index import FactIndex
+from ..incidents.current_state import SAME_STATE_S, is_whole_now, latest_status
+from ..topics.hosts.endpoints import flow_endpoints
+from ..topics.vrrp.state import has_one_master
 
 
 def shows_health(case: FactIndex, *, counts_probes: bool = True) -> bool:

@@ -4,19 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator
 
-from multicast_harness._internal.diagnosis.corosync_settings import unloaded_settings
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.configured_state import deviations
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    ClusterPath,
-    Health,
-    cluster_paths,
-    is_stopped,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import (
-    HostState,
-    host_states,
-)
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import (
@@ -27,6 +14,11 @@ from multicast_harness._internal.facts.hosts import (
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.traffic import CorosyncVersion
 from multicast_harness._internal.site.hosts import TUNNELS
+from ..corosync_settings import unloaded_settings
+from ..fact_index import FactIndex
+from ..topics.hosts.configured_state import deviations
+from ..topics.hosts.host_paths import ClusterPath, Health, cluster_paths, is_stopped
+from ..topics.hosts.host_state import HostState, host_states
 
 _MAX_LISTED = 3
 _OFF_PATH = "which the cluster does not appear to use"

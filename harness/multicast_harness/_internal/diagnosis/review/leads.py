@@ -5,12 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.diagnosis.advice import missing_commands
-from multicast_harness._internal.diagnosis.assessment import NextStep
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.graded_findings import shell
-from multicast_harness._internal.diagnosis.review.degradation import find_degradations
 from multicast_harness._internal.facts import ClusterSeen, Fact
 from multicast_harness._internal.facts.event_kinds import (
     HOST_EVENTS,
@@ -28,6 +22,12 @@ from multicast_harness._internal.facts.hosts import (
 from multicast_harness._internal.facts.logs import LogEvent, classify_event
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.text import name_node
+from ..advice import missing_commands
+from ..assessment import NextStep
+from ..causes import CAUSES_BY_KEY
+from ..fact_index import FactIndex
+from ..graded_findings import shell
+from .degradation import find_degradations
 
 K = EventKind
 _MAX_NAMED = 3

@@ -5,11 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.diagnosis.cluster_location import addresses_with_guessed_vlan
-from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.review.health import shows_all_members
-from multicast_harness._internal.diagnosis.traffic import MAX_FLOWS
 from multicast_harness._internal.facts import (
     NoQuerier,
     Place,
@@ -21,6 +16,11 @@ from multicast_harness._internal.facts import (
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.logs import NodeLog
 from multicast_harness._internal.facts.names import join_names
+from ..cluster_location import addresses_with_guessed_vlan
+from ..cluster_ports import ClusterPorts
+from ..fact_index import FactIndex
+from ..traffic import MAX_FLOWS
+from .health import shows_all_members
 
 _FILTERS = frozenset({PortRestriction.DROPS_IGMP, PortRestriction.DROPS_MULTICAST, PortRestriction.MAY_DROP})
 _MIN_COVERED_S = 86400.0

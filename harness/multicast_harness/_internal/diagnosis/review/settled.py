@@ -10,18 +10,6 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 from ipaddress import ip_address
 
-from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts, may_carry
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.current_state import latest_status
-from multicast_harness._internal.diagnosis.review.health import is_undisturbed
-from multicast_harness._internal.diagnosis.risks import proven_multicast_period_s
-from multicast_harness._internal.diagnosis.topics.firewall.flows import (
-    EPHEMERAL_PORT,
-    HostFlow,
-    host_flows,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import cluster_paths
-from multicast_harness._internal.diagnosis.topics.ports.port_findings import used_ports
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.facts.gaps import (
@@ -37,6 +25,14 @@ from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IG
 from multicast_harness._internal.net.protocols.firewall.rules import Chain, FirewallRule
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.hosts import TUNNELS
+from ..cluster_ports import ClusterPorts, may_carry
+from ..fact_index import FactIndex
+from ..incidents.current_state import latest_status
+from ..risks import proven_multicast_period_s
+from ..topics.firewall.flows import EPHEMERAL_PORT, HostFlow, host_flows
+from ..topics.hosts.host_paths import cluster_paths
+from ..topics.ports.port_findings import used_ports
+from .health import is_undisturbed
 
 _UNMATCHED = "link-layer firewall rules that cannot match the cluster's traffic"
 _Values = dict[Field, Collection[int | str]]

@@ -10,57 +10,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal import facts as f
-from multicast_harness._internal.diagnosis.causes import Cause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.incidents.context import find_activities
-from multicast_harness._internal.diagnosis.ranking import cited_facts
-from multicast_harness._internal.diagnosis.removals import NodeLists
-from multicast_harness._internal.diagnosis.review.degradation import degradation_gaps
-from multicast_harness._internal.diagnosis.review.flows import (
-    blocked_replies,
-    describe_flow_guesses,
-    unchecked_flow_subjects,
-)
-from multicast_harness._internal.diagnosis.review.health import (
-    is_undisturbed,
-    outdated_status,
-    shows_all_members,
-    shows_working_routers,
-)
-from multicast_harness._internal.diagnosis.review.hosts import host_gaps
-from multicast_harness._internal.diagnosis.review.incidents import timeline_gaps
-from multicast_harness._internal.diagnosis.review.limits import (
-    guess_gaps,
-    harmless_rate_limits,
-    limit_gaps,
-)
-from multicast_harness._internal.diagnosis.review.settled import settle
-from multicast_harness._internal.diagnosis.topics.corosync.contradictions import (
-    find_contradictions,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.firewall_findings import (
-    BRIDGE_FILTERS,
-    firewall_gaps,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.firewalls import (
-    drops_cluster_traffic,
-    is_superseded,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    has_known_path,
-    ring_paths,
-)
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import (
-    find_flooding_switches,
-    find_snooping_disabled,
-)
-from multicast_harness._internal.diagnosis.topics.ports.evidence_gaps import switch_gaps
-from multicast_harness._internal.diagnosis.topics.ports.port_findings import (
-    is_irrelevant,
-    may_carry_cluster,
-    misplaced_nodes,
-)
-from multicast_harness._internal.diagnosis.topics.vrrp.state import has_one_master
 from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import (
@@ -75,6 +24,26 @@ from multicast_harness._internal.facts.patterns import (
 )
 from multicast_harness._internal.net.protocols.probes.program import Cast
 from multicast_harness._internal.terminal import replace_unprintable
+from ..causes import Cause
+from ..fact_index import FactIndex
+from ..incidents.context import find_activities
+from ..ranking import cited_facts
+from ..removals import NodeLists
+from ..topics.corosync.contradictions import find_contradictions
+from ..topics.firewall.firewall_findings import BRIDGE_FILTERS, firewall_gaps
+from ..topics.firewall.firewalls import drops_cluster_traffic, is_superseded
+from ..topics.hosts.host_paths import has_known_path, ring_paths
+from ..topics.multicast.switch_findings import find_flooding_switches, find_snooping_disabled
+from ..topics.ports.evidence_gaps import switch_gaps
+from ..topics.ports.port_findings import is_irrelevant, may_carry_cluster, misplaced_nodes
+from ..topics.vrrp.state import has_one_master
+from .degradation import degradation_gaps
+from .flows import blocked_replies, describe_flow_guesses, unchecked_flow_subjects
+from .health import is_undisturbed, outdated_status, shows_all_members, shows_working_routers
+from .hosts import host_gaps
+from .incidents import timeline_gaps
+from .limits import guess_gaps, harmless_rate_limits, limit_gaps
+from .settled import settle
 
 _QUERY_INTERVAL_S = 125.0
 """The default query interval (RFC 9776, section 8.2)."""

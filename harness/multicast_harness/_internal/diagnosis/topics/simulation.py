@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.diagnosis.cause_types import FaultSite, KnownCause
-from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.rule_types import DiagnosisRule, Weight, define, rule
 from multicast_harness._internal.facts.observation import DescribedFact
+from ..cause_types import FaultSite, KnownCause
+from ..fact_index import FactIndex
+from ..findings import RuleFinding, make_finding
+from ..rule_types import DiagnosisRule, Weight, define, rule
 
 UNCLASSIFIED = "configuration-fault"
 """The cause key for a fault that the model finds but that matches no other known cause."""

@@ -5,16 +5,11 @@ until they agree. The finished commands are then replayed in a new editor. They 
 result equals the intended version, both line by line and for the parser. No device is contacted.
 """
 
-from multicast_harness._internal.emit.differences.checks import Check, list_checks
-from multicast_harness._internal.emit.differences.model import ALL_LINKS, Script
-from multicast_harness._internal.emit.differences.verification import (
-    Applied,
-    apply_commands,
-    intermediate_configurations,
-    verify_commands,
-)
-from multicast_harness._internal.emit.differences.versions import parse_text, supports
-from multicast_harness._internal.emit.differences.writer import (
+from .checks import Check, list_checks
+from .model import ALL_LINKS, Script
+from .verification import Applied, apply_commands, intermediate_configurations, verify_commands
+from .versions import parse_text, supports
+from .writer import (
     SwitchChange,
     alternative_scripts,
     confirmation,

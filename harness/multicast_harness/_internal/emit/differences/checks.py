@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.emit import data
-from multicast_harness._internal.emit.differences.model import Setting
-from multicast_harness._internal.emit.differences.verification import sections_of
-from multicast_harness._internal.emit.differences.versions import State, dialect_of, version_of
-from multicast_harness._internal.emit.effects import EffectTable
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
+from .. import data
+from ..effects import EffectTable
+from .model import Setting
+from .verification import sections_of
+from .versions import State, dialect_of, version_of
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

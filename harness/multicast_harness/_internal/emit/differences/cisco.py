@@ -5,29 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.emit.differences.cisco_blocks import (
-    GENERATED,
-    CiscoDraft,
-)
-from multicast_harness._internal.emit.differences.cisco_globals import (
-    is_block,
-    vlan_set_lines,
-    write_configuration,
-)
-from multicast_harness._internal.emit.differences.cisco_interfaces import (
-    setting_of,
-    with_ranges,
-)
-from multicast_harness._internal.emit.differences.model import (
-    Dialect,
-    Edit,
-    Section,
-    Setting,
-    SourceLine,
-    UnwritableError,
-    Version,
-)
-from multicast_harness._internal.emit.differences.privacy import SECRET, has_secret
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
@@ -42,6 +19,11 @@ from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
 from multicast_harness._internal.ingest.tickets.cisco_settings import ALLOWED, EOS, IOS, NXOS
 from multicast_harness._internal.ingest.tickets.editor import Entry
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from .cisco_blocks import GENERATED, CiscoDraft
+from .cisco_globals import is_block, vlan_set_lines, write_configuration
+from .cisco_interfaces import setting_of, with_ranges
+from .model import Dialect, Edit, Section, Setting, SourceLine, UnwritableError, Version
+from .privacy import SECRET, has_secret
 
 _IN_RANGES, _GLOBALS_FIRST = 1, 2
 _SNOOPING = re.compile(r"(?P<no>no )?(?:ip igmp|ipv6 mld) snooping(?: vlan \S+)?(?P<querier> querier.*)?$")

@@ -11,11 +11,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import groupby, pairwise
 
-from multicast_harness._internal.emit.differences.cisco_blocks import (
-    CiscoDraft,
-    write_block,
-)
-from multicast_harness._internal.emit.differences.model import Edit, UnwritableError
 from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
     RULE,
     is_remark,
@@ -24,6 +19,8 @@ from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
 )
 from multicast_harness._internal.ingest.tickets.cisco_settings import EOS, IOS
 from multicast_harness._internal.ingest.tickets.editor import Entry
+from .cisco_blocks import CiscoDraft, write_block
+from .model import Edit, UnwritableError
 
 _INCREMENT = 10
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.emit.differences.model import Draft
 from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
 from multicast_harness._internal.ingest.tickets.cisco import CiscoEditor
 from multicast_harness._internal.ingest.tickets.cisco_settings import NXOS
 from multicast_harness._internal.ingest.tickets.cisco_syntax import setting_key
 from multicast_harness._internal.ingest.tickets.editor import Entry
+from .model import Draft
 
 CiscoDraft = Draft[CiscoEditor]
 GENERATED = re.compile(

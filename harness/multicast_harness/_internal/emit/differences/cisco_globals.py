@@ -9,21 +9,14 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.emit.differences.cisco_access_lists import write_access_list
-from multicast_harness._internal.emit.differences.cisco_blocks import (
-    GENERATED,
-    CiscoDraft,
-    compare_lines,
-    find_block,
-    negate,
-    write_block,
-)
-from multicast_harness._internal.emit.differences.cisco_interfaces import write_interfaces
-from multicast_harness._internal.emit.differences.model import Edit
 from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
 from multicast_harness._internal.ingest.tickets.cisco_access_lists import is_access_list
 from multicast_harness._internal.ingest.tickets.editor import Entry
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from .cisco_access_lists import write_access_list
+from .cisco_blocks import GENERATED, CiscoDraft, compare_lines, find_block, negate, write_block
+from .cisco_interfaces import write_interfaces
+from .model import Edit
 
 _PREREQUISITE = re.compile(r"feature |vtp |system |ip routing|ipv6 unicast-routing")
 """Matches the global settings on which VLANs and interfaces depend."""

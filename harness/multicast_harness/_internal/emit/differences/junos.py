@@ -5,17 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 
-from multicast_harness._internal.emit.differences.model import (
-    Dialect,
-    Draft,
-    Edit,
-    Section,
-    Setting,
-    SourceLine,
-    UnwritableError,
-    Version,
-)
-from multicast_harness._internal.emit.differences.privacy import SECRET, has_secret
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets.junos import (
     JunosEditor,
@@ -23,6 +12,8 @@ from multicast_harness._internal.ingest.tickets.junos import (
     format_path,
     has_one_value,
 )
+from .model import Dialect, Draft, Edit, Section, Setting, SourceLine, UnwritableError, Version
+from .privacy import SECRET, has_secret
 
 _Path = tuple[str, ...]
 _NEEDS_NAME = re.compile(

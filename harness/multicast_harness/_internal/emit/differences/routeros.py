@@ -6,24 +6,6 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.emit.differences.model import (
-    Dialect,
-    Draft,
-    Edit,
-    Section,
-    Setting,
-    SourceLine,
-    UnwritableError,
-    Version,
-)
-from multicast_harness._internal.emit.differences.privacy import SECRET, has_secret
-from multicast_harness._internal.emit.differences.routeros_commands import CommandWriter
-from multicast_harness._internal.emit.differences.routeros_items import (
-    comparable,
-    format_names,
-    pair_items,
-    properties,
-)
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.routeros_tables import WORD
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -36,6 +18,10 @@ from multicast_harness._internal.ingest.tickets.routeros import (
     vlan_ids,
 )
 from multicast_harness._internal.site.devices import vlan_subject
+from .model import Dialect, Draft, Edit, Section, Setting, SourceLine, UnwritableError, Version
+from .privacy import SECRET, has_secret
+from .routeros_commands import CommandWriter
+from .routeros_items import comparable, format_names, pair_items, properties
 
 _KNOWN = re.compile(r"/(?:interface (?:bridge|bonding|ethernet|vlan|list)|ip (?:address|route)) ")
 _SHARED_MENUS = frozenset({BRIDGE_VLANS, "interface list"})

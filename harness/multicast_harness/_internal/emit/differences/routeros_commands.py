@@ -7,23 +7,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from difflib import SequenceMatcher
 
-from multicast_harness._internal.emit.differences.model import (
-    ALL_LINKS,
-    Draft,
-    Edit,
-    UnwritableError,
-)
-from multicast_harness._internal.emit.differences.routeros_items import (
-    BRIDGES,
-    comparable,
-    default,
-    identifying_keys,
-    identity,
-    pair_items,
-    properties,
-    without_names,
-)
-from multicast_harness._internal.emit.model import Scope
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.tickets.editor import CommandError
 from multicast_harness._internal.ingest.tickets.routeros import (
@@ -35,6 +18,18 @@ from multicast_harness._internal.ingest.tickets.routeros import (
     RouterOsEditor,
     listed,
     vlan_ids,
+)
+from ..model import Scope
+from .model import ALL_LINKS, Draft, Edit, UnwritableError
+from .routeros_items import (
+    BRIDGES,
+    comparable,
+    default,
+    identifying_keys,
+    identity,
+    pair_items,
+    properties,
+    without_names,
 )
 
 _INTERFACE_MENUS = (BRIDGES, "interface ethernet", BONDS, "interface vlan", "interface list")

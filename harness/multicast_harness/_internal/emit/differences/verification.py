@@ -6,20 +6,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
-from multicast_harness._internal.emit.differences.model import Script, Section, Setting, Version
-from multicast_harness._internal.emit.differences.versions import (
-    CACHE_SIZE,
-    State,
-    dialect_of,
-    join_lines,
-    parse_text,
-    version_of,
-)
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.tickets.editor import Command, Editor
 from multicast_harness._internal.site.devices import Device, Feature, Port, RoutedInterface, Settings
 from multicast_harness._internal.site.switchports import switchports
+from .model import Script, Section, Setting, Version
+from .versions import CACHE_SIZE, State, dialect_of, join_lines, parse_text, version_of
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

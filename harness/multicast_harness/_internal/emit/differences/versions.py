@@ -8,11 +8,11 @@ from functools import cache, lru_cache
 from pkgutil import resolve_name
 from typing import Any
 
-from multicast_harness._internal.emit.differences.model import Dialect, SourceLine, Version
 from multicast_harness._internal.ingest.configs.read import Configuration, read
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.switch_state import with_reported_mtu
+from .model import Dialect, SourceLine, Version
 
 State = Configuration | Switch
 _JUNOS = ("junos:JunosDialect", "junos", "juniper-els")

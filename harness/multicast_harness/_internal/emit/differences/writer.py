@@ -6,23 +6,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 
-from multicast_harness._internal.emit.differences.model import (
-    ALL_LINKS,
-    Draft,
-    Edit,
-    Script,
-    Stage,
-    UnwritableError,
-    Version,
-)
-from multicast_harness._internal.emit.differences.verification import replay, sections_of
-from multicast_harness._internal.emit.differences.versions import (
-    CACHE_SIZE,
-    State,
-    dialect_of,
-    supports,
-    version_of,
-)
+from .model import ALL_LINKS, Draft, Edit, Script, Stage, UnwritableError, Version
+from .verification import replay, sections_of
+from .versions import CACHE_SIZE, State, dialect_of, supports, version_of
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -16,20 +16,6 @@ from itertools import combinations, product
 from math import prod
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.batch.coordinator import Batch
-from multicast_harness._internal.engine.runner.backends import MODEL
-from multicast_harness._internal.engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.engine.runner.sensitivity import (
-    Sensitivity,
-    Unknown,
-    is_predictable,
-    statuses_of,
-    store,
-    unknown_of,
-    vendor_defaults,
-)
 from multicast_harness._internal.errors import HarnessError, ScenarioError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.serialize.text import digest
@@ -38,6 +24,20 @@ from multicast_harness._internal.scenario import loader, profiles
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value, with_values
+from ..runner.backends import MODEL
+from ..runner.cached_assumptions import cacheable_assumptions, restore_paths
+from ..runner.outcome import Outcome
+from ..runner.predict import Prediction
+from ..runner.sensitivity import (
+    Sensitivity,
+    Unknown,
+    is_predictable,
+    statuses_of,
+    store,
+    unknown_of,
+    vendor_defaults,
+)
+from .coordinator import Batch
 
 _CPU_PER_TRIAL_S = 0.03
 """The CPU time that a search may use for each combination that its limit allows.

@@ -16,9 +16,9 @@ from pathlib import Path
 from typing import Any
 
 from multicast_harness._internal import caches
-from multicast_harness._internal.engine.batch.identity import identity
-from multicast_harness._internal.engine.batch.questions import BatchResult
 from multicast_harness._internal.files import write_atomically
+from .identity import identity
+from .questions import BatchResult
 
 MAX_BYTES = 200_000_000
 CACHE_AFTER_S = 1.0

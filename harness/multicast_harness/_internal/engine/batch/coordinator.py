@@ -7,23 +7,17 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.engine.batch import processes
-from multicast_harness._internal.engine.batch.cache import Cache
-from multicast_harness._internal.engine.batch.questions import (
-    BatchResult,
-    Extractor,
-    Wanted,
-    answer,
-    request_digest,
-)
-from multicast_harness._internal.engine.runner.backends import MODEL, create
-from multicast_harness._internal.engine.runner.limit_locations import check_supported
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.plan.types.model import Plan
+from ..runner.backends import MODEL, create
+from ..runner.limit_locations import check_supported
+from . import processes
+from .cache import Cache
+from .questions import BatchResult, Extractor, Wanted, answer, request_digest
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.batch.dask_cluster import Cluster
+    from .dask_cluster import Cluster
 
 PlanFactory = Callable[[int], Plan]
 """A function that builds the plan for a given index in a batch.

@@ -22,10 +22,10 @@ from pathlib import Path
 from queue import Empty, SimpleQueue
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
-from multicast_harness._internal.engine.batch.identity import identity
-from multicast_harness._internal.engine.batch.questions import BatchResult, Extractor, answer
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.plan.types.model import Plan
+from .identity import identity
+from .questions import BatchResult, Extractor, answer
 
 if TYPE_CHECKING:
     from distributed import Client, Future

@@ -135,7 +135,7 @@ def _workers(
 
 def _init_worker(ask: Callable[[Any], object], parent: int) -> None:
     """Initialise a worker process so that it exits with its parent and lets the parent handle Ctrl-C."""
-    from multicast_harness._internal.engine.runner.workers import die_with_parent  # noqa: PLC0415
+    from ..runner.workers import die_with_parent  # noqa: PLC0415
 
     global _asked  # noqa: PLW0603  per-process state of a worker
     die_with_parent(parent)

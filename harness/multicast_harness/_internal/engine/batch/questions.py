@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from typing import Generic, TypeVar
 
 from multicast_harness._internal.analysis.observations.model import Started
-from multicast_harness._internal.engine.runner.predict import Prediction, predict
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.model import Plan
+from ..runner.predict import Prediction, predict
 
 Wanted = TypeVar("Wanted")
 Extractor = Callable[[Prediction], Wanted]

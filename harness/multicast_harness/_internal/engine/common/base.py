@@ -12,17 +12,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.engine.common.inspection import HostInspector
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
 from multicast_harness._internal.plan.types.model import Plan
+from .inspection import HostInspector
+from .real_switch import RealSwitch
 
 if TYPE_CHECKING:
     import socket
     from collections.abc import Mapping
 
-    from multicast_harness._internal.engine.common.programs import Controller, ProgramSettings
-    from multicast_harness._internal.engine.images.prepared import PreparedImage
     from multicast_harness._internal.plan.live_steps import LiveScenario
+    from ..images.prepared import PreparedImage
+    from .programs import Controller, ProgramSettings
 
 Emit = Callable[[Record], None]
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.analysis.observations.model import ClusterQuorum
-from multicast_harness._internal.engine.common.event_records import EventContext
-from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram, lives
 from multicast_harness._internal.net.protocols.probes.program import Endpoint
 from multicast_harness._internal.net.protocols.quorum.layer import DeviceRoute, QuorumLayer
 from multicast_harness._internal.net.protocols.quorum.qnetd import QNetd
@@ -20,6 +18,8 @@ from multicast_harness._internal.plan.workloads.quorum_rules import (
     find_block,
     quorum_config,
 )
+from .event_records import EventContext
+from .host_programs import ProgramRole, ScheduledProgram, lives
 
 
 def create_quorum(plan: Plan, cluster: PlanCorosync, node: str) -> QuorumLayer:

@@ -6,7 +6,6 @@ import random
 from collections.abc import Mapping
 
 from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterMtu
-from multicast_harness._internal.engine.common.event_records import EventContext, RecordConverter
 from multicast_harness._internal.net.protocols.knet.config import (
     START_S,
     TICK_S,
@@ -24,6 +23,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site import cluster as configured
+from .event_records import EventContext, RecordConverter
 
 
 def create_transport(

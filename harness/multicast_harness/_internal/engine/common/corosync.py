@@ -11,18 +11,6 @@ from dataclasses import replace
 from typing import Any
 
 from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost
-from multicast_harness._internal.engine.common.builtin_quorum import (
-    create_quorum,
-    qnetd_servers,
-    quorum_record,
-)
-from multicast_harness._internal.engine.common.cluster_transport import TRANSPORT_RECORDS, create_transport
-from multicast_harness._internal.engine.common.event_records import COMMON, EventContext
-from multicast_harness._internal.engine.common.host_programs import (
-    ToolKind,
-    address_of,
-)
-from multicast_harness._internal.engine.common.installed_corosync import INSTALLED_COROSYNC, LOGGED_RECORDS
 from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
 from multicast_harness._internal.net.protocols.totem.config import TotemConfig
 from multicast_harness._internal.net.protocols.totem.program import (
@@ -37,6 +25,11 @@ from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.cluster_pace import needs_every_rotation, totem_mtu
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import Times
+from .builtin_quorum import create_quorum, qnetd_servers, quorum_record
+from .cluster_transport import TRANSPORT_RECORDS, create_transport
+from .event_records import COMMON, EventContext
+from .host_programs import ToolKind, address_of
+from .installed_corosync import INSTALLED_COROSYNC, LOGGED_RECORDS
 
 
 def _program(plan: Plan, tool: PlanCorosync, host: PlanHost, chance: random.Random) -> ClusterNode:

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import fields
 
-from multicast_harness._internal.engine.common.host_programs import address_of
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -22,6 +21,7 @@ from multicast_harness._internal.site.cluster import (
     QuorumOptions,
     Transport,
 )
+from .host_programs import address_of
 
 _Settings = dict[str, object]
 """Values by cmap key, such as ``totem.interface.1.mcastport``. None selects corosync's default."""

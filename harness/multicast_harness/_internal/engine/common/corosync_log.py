@@ -12,10 +12,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from ipaddress import ip_address
 
-from multicast_harness._internal.engine.common.corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
-from multicast_harness._internal.engine.common.daemon_messages import DaemonMessages
-from multicast_harness._internal.engine.node_programs.corosync_reload import RELOAD_NOT_SENT
-from multicast_harness._internal.engine.node_programs.fencing_software import READY
 from multicast_harness._internal.net.protocols.probes.output_lines import OmpingParser, ProbeEvent
 from multicast_harness._internal.net.protocols.probes.program import Event, Join, RequestSentToAll
 from multicast_harness._internal.net.protocols.quorum.service import QuorumChanged
@@ -25,6 +21,10 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site import corosync_messages as messages
 from multicast_harness._internal.site.cluster import Transport
+from ..node_programs.corosync_reload import RELOAD_NOT_SENT
+from ..node_programs.fencing_software import READY
+from .corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
+from .daemon_messages import DaemonMessages
 
 FAILED_TO_START = "corosync: failed to start"
 """The line that the script prints if corosync exits before it accepts a client."""

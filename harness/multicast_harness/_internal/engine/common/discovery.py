@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import random
 
-from multicast_harness._internal.engine.common.host_programs import ToolKind, address_of
 from multicast_harness._internal.net.protocols.probes.discovery import Discovery, DiscoveryConfig
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
+from .host_programs import ToolKind, address_of
 
 
 def _program(plan: Plan, tool: PlanDiscovery, host: PlanHost, chance: random.Random) -> Discovery:

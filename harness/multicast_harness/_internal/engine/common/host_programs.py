@@ -11,13 +11,13 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Protocol
 
-from multicast_harness._internal.engine.common.event_records import COMMON, RecordConverter
 from multicast_harness._internal.net.protocols.probes.output_lines import ProbeEvent
 from multicast_harness._internal.net.protocols.probes.program import Event, Program
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.types.outages import Outage, find_cluster_outages, find_outages
 from multicast_harness._internal.plan.types.tools import PlanTool
+from .event_records import COMMON, RecordConverter
 
 
 class Reader(Protocol):

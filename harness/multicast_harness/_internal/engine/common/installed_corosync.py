@@ -20,8 +20,17 @@ from multicast_harness._internal.analysis.observations.model import (
     Remark,
     ToolCrashed,
 )
-from multicast_harness._internal.engine.common.corosync_config import node_files, node_name
-from multicast_harness._internal.engine.common.corosync_log import (
+from multicast_harness._internal.net.protocols.probes.program import Event
+from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, PROXMOX_ROUND_S, FencingKind
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.outages import RESTART_S, find_restarts
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE, host_name
+from multicast_harness._internal.scenario.cluster_config.corosync_safety import has_quorum_device
+from multicast_harness._internal.site.cluster import Transport
+from ..node_programs.isolation import CLIENT_LIBRARIES
+from .corosync_config import node_files, node_name
+from .corosync_log import (
     FAILED_TO_START,
     CorosyncLines,
     DaemonExited,
@@ -36,22 +45,8 @@ from multicast_harness._internal.engine.common.corosync_log import (
     StartAborted,
     StartFailed,
 )
-from multicast_harness._internal.engine.common.event_records import EventContext, RecordConverter
-from multicast_harness._internal.engine.common.host_programs import (
-    InstalledProgram,
-    ProgramRole,
-    ScheduledProgram,
-    address_of,
-)
-from multicast_harness._internal.engine.node_programs.isolation import CLIENT_LIBRARIES
-from multicast_harness._internal.net.protocols.probes.program import Event
-from multicast_harness._internal.plan.types.fencing import DEVICE_FEED_S, PROXMOX_ROUND_S, FencingKind
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.types.outages import RESTART_S, find_restarts
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE, host_name
-from multicast_harness._internal.scenario.cluster_config.corosync_safety import has_quorum_device
-from multicast_harness._internal.site.cluster import Transport
+from .event_records import EventContext, RecordConverter
+from .host_programs import InstalledProgram, ProgramRole, ScheduledProgram, address_of
 
 _SCRIPT = (
     "import sys; sys.path.append(sys.argv[1]); "
@@ -139,7 +134,7 @@ def _fencing_settings(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) 
             "ends_in_restart": any(restart.from_s == hosted.stop_s for restart in restarts),
         }
         return {"proxmox": timers}
-    from multicast_harness._internal.engine.common import pacemaker_config  # noqa: PLC0415  rarely needed
+    from . import pacemaker_config  # noqa: PLC0415  rarely needed
 
     delays = dict(policy.delays)
     own = tool.configuration_at(host, at_s)

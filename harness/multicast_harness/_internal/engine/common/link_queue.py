@@ -13,11 +13,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random
 
-from multicast_harness._internal.engine.common.rate_queue import BulkFrames, RateQueue
 from multicast_harness._internal.net.wire import mld
 from multicast_harness._internal.net.wire.ipv4 import PROTOCOL_IGMP
 from multicast_harness._internal.net.wire.ipv6 import PROTOCOL_FRAGMENT
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, without_redundant_limits
+from .rate_queue import BulkFrames, RateQueue
 
 _ETHERNET_HEADER = 14
 _IPV4, _IPV6 = b"\x08\x00", b"\x86\xdd"

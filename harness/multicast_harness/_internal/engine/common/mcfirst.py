@@ -6,16 +6,11 @@ import math
 import random
 from collections.abc import Mapping
 
-from multicast_harness._internal.engine.common.host_programs import (
-    InstalledProgram,
-    ProgramRole,
-    ToolKind,
-    address_of,
-)
 from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst, McFirstConfig
 from multicast_harness._internal.net.protocols.probes.output_lines import McFirstParser
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
+from .host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
 
 
 def _program(plan: Plan, tool: PlanMcfirst, host: PlanHost, chance: random.Random) -> McFirst:

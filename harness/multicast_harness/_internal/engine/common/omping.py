@@ -6,12 +6,6 @@ import random
 from collections.abc import Mapping
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.engine.common.host_programs import (
-    InstalledProgram,
-    ProgramRole,
-    ToolKind,
-    address_of,
-)
 from multicast_harness._internal.net.protocols.probes.omping import (
     Omping,
     OmpingConfig,
@@ -21,6 +15,7 @@ from multicast_harness._internal.net.protocols.probes.omping import (
 from multicast_harness._internal.net.protocols.probes.output_lines import OmpingParser
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
+from .host_programs import InstalledProgram, ProgramRole, ToolKind, address_of
 
 _NO_ANSWERS = 1
 """The omping quiet level that suppresses the output line for each reply.

@@ -9,8 +9,8 @@ import math
 from collections import deque
 from collections.abc import Iterable
 
-from multicast_harness._internal.engine.common.host_programs import ScheduledProgram
 from multicast_harness._internal.net.protocols.probes.program import Effect, IncomingDatagram, Program
+from .host_programs import ScheduledProgram
 
 _DEFAULT_BUFFER = 212_992
 """The default size of a receive buffer in bytes (net.core.rmem_default)."""

@@ -11,17 +11,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import islice
 
-from multicast_harness._internal.engine.common.corosync import COROSYNC
-from multicast_harness._internal.engine.common.discovery import DISCOVERY
-from multicast_harness._internal.engine.common.host_programs import (
-    InstalledProgram,
-    ScheduledProgram,
-    ToolKind,
-    lives,
-)
-from multicast_harness._internal.engine.common.mcfirst import MCFIRST
-from multicast_harness._internal.engine.common.omping import OMPING
-from multicast_harness._internal.engine.common.ssmping import SSMPING
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.outages import Outages, find_pauses
@@ -31,6 +20,12 @@ from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
 from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
+from .corosync import COROSYNC
+from .discovery import DISCOVERY
+from .host_programs import InstalledProgram, ScheduledProgram, ToolKind, lives
+from .mcfirst import MCFIRST
+from .omping import OMPING
+from .ssmping import SSMPING
 
 KINDS: dict[type[PlanTool], ToolKind] = {
     PlanOmping: OMPING,

@@ -17,9 +17,6 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolReplies,
     ToolRequests,
 )
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.event_records import EventContext
-from multicast_harness._internal.engine.common.probe_programs import KINDS
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness._internal.net.protocols.probes.program import (
     AnswerReceived,
@@ -36,6 +33,9 @@ from multicast_harness._internal.net.protocols.totem.application import Messages
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanHost
 from multicast_harness._internal.plan.types.tools import PlanTool
+from .base import Emit
+from .event_records import EventContext
+from .probe_programs import KINDS
 
 _ROUNDING_S = 1e-6
 _BURST_S = 0.1

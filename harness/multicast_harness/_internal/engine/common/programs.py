@@ -14,8 +14,8 @@ from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from multicast_harness._internal.engine.common.environment import fixed_variables, variables_named_by
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
+from .environment import fixed_variables, variables_named_by
 
 if TYPE_CHECKING:
     from multicast_harness._internal.net.sockets.loop import Loop

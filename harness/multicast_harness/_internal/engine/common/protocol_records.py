@@ -6,10 +6,10 @@ from collections.abc import Callable
 from functools import lru_cache
 
 from multicast_harness._internal.analysis.observations.model import Igmp, Mode, Queried, TableUpdate
-from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import ForwardingMode, MessageSeen, TableChange
 from multicast_harness._internal.net.wire.membership import Address, Query
+from .base import Emit
 
 
 class Journal:

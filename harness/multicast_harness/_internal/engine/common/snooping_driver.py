@@ -13,7 +13,6 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, ClassVar, Protocol, assert_never
 
-from multicast_harness._internal.engine.common.protocol_records import Journal
 from multicast_harness._internal.net.protocols.dialect import Dialect, is_report_or_leave
 from multicast_harness._internal.net.protocols.effects import (
     Effect,
@@ -31,6 +30,7 @@ from multicast_harness._internal.net.protocols.storm_control import PortLimit
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.pim import carries_pim
 from multicast_harness._internal.plan.types.model import PeerKind, PlanSwitch
+from .protocol_records import Journal
 
 if TYPE_CHECKING:
     from multicast_harness._internal.net.protocols.bridge_vlan import BridgeVlan, SharedMessage

@@ -9,13 +9,6 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.engine.common.host_programs import (
-    InstalledProgram,
-    ProgramRole,
-    ScheduledProgram,
-    ToolKind,
-    address_of,
-)
 from multicast_harness._internal.net.protocols.probes.output_lines import SsmpingParser
 from multicast_harness._internal.net.protocols.probes.ssmping import (
     SsmpingClient,
@@ -26,6 +19,7 @@ from multicast_harness._internal.net.protocols.probes.ssmping import (
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.ssmping import HOPS, PlanAsmping, SsmpingdClients
+from .host_programs import InstalledProgram, ProgramRole, ScheduledProgram, ToolKind, address_of
 
 
 def _program(plan: Plan, tool: SsmpingdClients, host: PlanHost, chance: random.Random) -> SsmpingClient:

@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Protocol, assert_never
 
 from multicast_harness._internal.analysis.observations.model import StepExecuted
-from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
@@ -27,6 +26,7 @@ from multicast_harness._internal.plan.types.model import (
     PlanSwitch,
 )
 from multicast_harness._internal.plan.types.partitions import Partition
+from .base import Emit
 
 
 class Network(Protocol):

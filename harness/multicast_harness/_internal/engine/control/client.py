@@ -9,11 +9,11 @@ from collections.abc import Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
 
-from multicast_harness._internal.engine.control import addresses, messages
-from multicast_harness._internal.engine.control.addresses import NoLabError
-from multicast_harness._internal.engine.control.messages import Message
 from multicast_harness._internal.errors import ExitCode, HarnessError, LabError
 from multicast_harness._internal.name_matching import format_names, resolve_name
+from . import addresses, messages
+from .addresses import NoLabError
+from .messages import Message
 
 _RESPONSE_TIMEOUT_S = 20.0
 _EXIT_TIMEOUT_S = 20.0

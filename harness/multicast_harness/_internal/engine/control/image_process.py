@@ -12,7 +12,7 @@ from multicast_harness._internal.net.sockets import system_calls as kernel
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
 
-    from multicast_harness._internal.engine.images.prepared import PreparedImage
+    from ..images.prepared import PreparedImage
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

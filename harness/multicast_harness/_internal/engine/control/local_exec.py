@@ -16,13 +16,13 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from typing import NoReturn
 
-from multicast_harness._internal.engine.control.host_protection import drop_host_capabilities
-from multicast_harness._internal.engine.control.image_process import ImageProcess
-from multicast_harness._internal.engine.control.messages import KERNEL
-from multicast_harness._internal.engine.control.signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
-from multicast_harness._internal.engine.control.signals import available_signals
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets import system_calls as kernel
+from .host_protection import drop_host_capabilities
+from .image_process import ImageProcess
+from .messages import KERNEL
+from .signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
+from .signals import available_signals
 
 NOT_FOUND, NOT_EXECUTABLE = 127, 126
 """The exit codes that shells, ssh and docker use for a missing or non-executable program."""
@@ -55,7 +55,7 @@ def run(
     picklable. Raises HostError if the kernel denies access.
     """
     if KERNEL in namespaces:
-        from multicast_harness._internal.engine.control import remote_exec  # noqa: PLC0415  most labs use the host's kernel
+        from . import remote_exec  # noqa: PLC0415  most labs use the host's kernel
 
         return remote_exec.run(namespaces[KERNEL], act)
     try:

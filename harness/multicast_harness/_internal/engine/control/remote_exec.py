@@ -17,17 +17,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from multicast_harness._internal.engine.control.frames import (
-    CHUNK,
-    PIPE_WRITE_SIZE,
-    ExecRequest,
-    Frames,
-    Kind,
-    Signals,
-    Size,
-    ready,
-)
-from multicast_harness._internal.engine.control.signals import HANDED_ON
+from .frames import CHUNK, PIPE_WRITE_SIZE, ExecRequest, Frames, Kind, Signals, Size, ready
+from .signals import HANDED_ON
 
 _LOST = 128 + signal.SIGKILL
 """The exit status that is reported for a program that is killed because its lab terminates."""

@@ -8,10 +8,10 @@ import tarfile
 import zlib
 from pathlib import Path
 
-from multicast_harness._internal.engine.images import containers, limits
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.images.workspace import Workspace
 from multicast_harness._internal.errors import ImageError
+from . import containers, limits
+from .prepared import PreparedImage
+from .workspace import Workspace
 
 
 def unpack_archive(path: Path, workspace: Workspace) -> PreparedImage:

@@ -22,12 +22,12 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from multicast_harness._internal import caches
-from multicast_harness._internal.engine.images import trees
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.images.workspace import TIMEOUT_S, ProgressCallback, Workspace
-from multicast_harness._internal.engine.locks import try_lock
 from multicast_harness._internal.errors import ImageError
 from multicast_harness._internal.files import write_atomically
+from ..locks import try_lock
+from . import trees
+from .prepared import PreparedImage
+from .workspace import TIMEOUT_S, ProgressCallback, Workspace
 
 _IMAGE_FILE = "image.json"
 _SOURCE_FILE = "source.json"

@@ -13,15 +13,11 @@ import re
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.engine.images import limits
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.images.runtime_config import (
-    CONFIG_FILE,
-    describe_bundle,
-    with_image_settings,
-)
-from multicast_harness._internal.engine.images.workspace import Workspace, require_tools
 from multicast_harness._internal.errors import HostError, ImageError
+from . import limits
+from .prepared import PreparedImage
+from .runtime_config import CONFIG_FILE, describe_bundle, with_image_settings
+from .workspace import Workspace, require_tools
 
 LAYOUT_FILE = "oci-layout"
 _MIN_UMOCI = (0, 4, 7)

@@ -9,10 +9,10 @@ import os
 import shutil
 from pathlib import Path
 
-from multicast_harness._internal.engine.images import trees
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.images.workspace import Workspace, require_tools
 from multicast_harness._internal.image_sources import ImageSource
+from . import trees
+from .prepared import PreparedImage
+from .workspace import Workspace, require_tools
 
 MIRROR_VARIABLE = "MCAST_DEBIAN_MIRROR"
 _BASE_PACKAGES = (

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from pathlib import Path
 
-from multicast_harness._internal.engine.images import limits, trees
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.images.runtime_config import CONFIG_FILE, describe_bundle
-from multicast_harness._internal.engine.images.workspace import Workspace
 from multicast_harness._internal.errors import ImageError
+from . import limits, trees
+from .prepared import PreparedImage
+from .runtime_config import CONFIG_FILE, describe_bundle
+from .workspace import Workspace
 
 
 def list_folder(folder: Path) -> Iterator[trees.Entry]:

@@ -9,8 +9,8 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-from multicast_harness._internal.engine.images.trees import Entry
 from multicast_harness._internal.errors import ImageError
+from .trees import Entry
 
 SIZE_VARIABLE = "MCAST_MAX_IMAGE_MB"
 MAX_SIZE_MB = 4000

@@ -7,20 +7,12 @@ from itertools import tee
 from pathlib import Path
 from typing import assert_never
 
-from multicast_harness._internal.engine.images import (
-    archives,
-    cache,
-    containers,
-    debian,
-    folders,
-    limits,
-    trees,
-)
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.images.workspace import ProgressCallback, Workspace
 from multicast_harness._internal.errors import ImageError
 from multicast_harness._internal.image_sources import ImageSource, SourceKind
 from multicast_harness._internal.net.sockets.platform import require_linux
+from . import archives, cache, containers, debian, folders, limits, trees
+from .prepared import PreparedImage
+from .workspace import ProgressCallback, Workspace
 
 
 def prepare(

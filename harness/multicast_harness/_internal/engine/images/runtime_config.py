@@ -9,8 +9,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.engine.images.prepared import DEFAULT_PATH, PreparedImage
 from multicast_harness._internal.errors import ImageError
+from .prepared import DEFAULT_PATH, PreparedImage
 
 CONFIG_FILE = "config.json"
 

@@ -14,10 +14,10 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.engine.images import limits, trees
 from multicast_harness._internal.errors import HostError, ImageError
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.terminal import replace_unprintable
+from . import limits, trees
 
 TIMEOUT_S = 1800
 _CHECK_INTERVAL_S = 1.0

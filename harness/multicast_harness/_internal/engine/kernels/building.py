@@ -16,7 +16,8 @@ from dataclasses import dataclass
 from importlib.resources import files
 from pathlib import Path
 
-from multicast_harness._internal.engine.kernels import (
+from multicast_harness._internal.errors import HostError, LabError, write_error
+from . import (
     cache,
     determinism_patches,
     link_patches,
@@ -25,10 +26,9 @@ from multicast_harness._internal.engine.kernels import (
     snapshot_patches,
     speed_patches,
 )
-from multicast_harness._internal.engine.kernels.cache import Kernel
-from multicast_harness._internal.engine.kernels.patching import change
-from multicast_harness._internal.engine.kernels.support import require_supported_host
-from multicast_harness._internal.errors import HostError, LabError, write_error
+from .cache import Kernel
+from .patching import change
+from .support import require_supported_host
 
 CHANGES = (
     *determinism_patches.CHANGES,

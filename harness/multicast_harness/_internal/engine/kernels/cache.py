@@ -9,8 +9,8 @@ from functools import cache
 from pathlib import Path
 
 from multicast_harness._internal import caches
-from multicast_harness._internal.engine.kernels.support import require_supported_host
 from multicast_harness._internal.errors import HostError
+from .support import require_supported_host
 
 BUILD = "mcast kernel build"
 MARK = "-mcast8"

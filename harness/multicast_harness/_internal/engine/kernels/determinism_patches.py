@@ -1,6 +1,6 @@
 """Kernel patches that make runs of a scenario reproducible in virtual time."""
 
-from multicast_harness._internal.engine.kernels.patching import Change
+from .patching import Change
 
 LOOK_NS = 200
 """The virtual time, in nanoseconds, that elapses each time a program reads the clock."""

@@ -1,6 +1,6 @@
 """Kernel patches that make a virtual link behave like a cable."""
 
-from multicast_harness._internal.engine.kernels.patching import Change
+from .patching import Change
 
 CHANGES = (
     # A packet keeps its socket when it enters another namespace, so each further veth on its path would send

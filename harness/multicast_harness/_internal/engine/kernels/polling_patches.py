@@ -11,7 +11,7 @@ A loop without system calls is not preempted, because the host cannot interrupt 
 instruction. The kernel publishes the name of the running process, so that the host can report such a loop.
 """
 
-from multicast_harness._internal.engine.kernels.patching import Change
+from .patching import Change
 
 RUNNING_VARIABLE = "MCAST_RUNNING_PROCESS"
 """A variable in the environment of the kernel's host process, whose value the kernel overwrites in place.

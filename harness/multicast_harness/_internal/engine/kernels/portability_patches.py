@@ -1,6 +1,6 @@
 """Patches that the User Mode Linux kernel needs in order to run on some processors."""
 
-from multicast_harness._internal.engine.kernels.patching import Change
+from .patching import Change
 
 CHANGES = (
     # Linux 6.1 and 6.12 save 2,696 bytes of a program's registers. Processors with AMX have more, and the

@@ -9,7 +9,7 @@ Writing 0 to the parameter ``snapshot`` saves the state. Writing another number 
 first write returns again, as with ``longjmp``. The parameter then contains that number.
 """
 
-from multicast_harness._internal.engine.kernels.patching import Change
+from .patching import Change
 
 CHANGES = (
     Change(

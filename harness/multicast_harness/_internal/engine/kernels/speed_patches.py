@@ -5,8 +5,8 @@ process once, and each page fault stops it three or four times. These stops acco
 time.
 """
 
-from multicast_harness._internal.engine.kernels.determinism_patches import LOOK_NS
-from multicast_harness._internal.engine.kernels.patching import Change
+from .determinism_patches import LOOK_NS
+from .patching import Change
 
 _CLOCK = "struct shown_clock { unsigned long long now[8], looks; };"
 """The C definition of the clock data that the patched kernel stores at the end of the vDSO page.

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.engine.netns import NetnsBackend
+from ..netns import NetnsBackend
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.netns.links.wiring import HostSpec, LinkSpec, SwitchSpec, Wiring
+    from ..netns.links.wiring import HostSpec, LinkSpec, SwitchSpec, Wiring
 
 
 class MininetBackend(NetnsBackend):
@@ -25,13 +25,13 @@ class MininetBackend(NetnsBackend):
 
     def check_host(self) -> None:
         """Raise HostError with a suggested fix if this host cannot run labs or lacks Mininet."""
-        from multicast_harness._internal.engine.mininet.installed import interpreter  # noqa: PLC0415
+        from .installed import interpreter  # noqa: PLC0415
 
         interpreter()
         super().check_host()
 
 
 def _wiring(switches: Sequence[SwitchSpec], hosts: Sequence[HostSpec], links: Sequence[LinkSpec]) -> Wiring:
-    from multicast_harness._internal.engine.mininet.wiring import MininetWiring  # noqa: PLC0415  loads netlink
+    from .wiring import MininetWiring  # noqa: PLC0415  loads netlink
 
     return MininetWiring(switches, hosts, links)

@@ -6,8 +6,8 @@ import sys
 from importlib.util import find_spec
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.switches.vswitchd import find
 from multicast_harness._internal.errors import HostError
+from ..netns.switches.vswitchd import find
 
 PROGRAMS = {
     "mnexec": "mininet",

@@ -16,15 +16,15 @@ from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from multicast_harness._internal.engine.mininet.installed import interpreter
-from multicast_harness._internal.engine.netns.links.cabling import RELAY, LinkEndpoint
-from multicast_harness._internal.engine.netns.links.descriptor_fabric import DescriptorFabric
-from multicast_harness._internal.engine.netns.links.relayed_links import RelayedLinks
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
-from multicast_harness._internal.engine.netns.linux.namespaces import inside, quiet_namespace
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.errors import HostRefusedError, LabError
+from ..netns.links.cabling import RELAY, LinkEndpoint
+from ..netns.links.descriptor_fabric import DescriptorFabric
+from ..netns.links.relayed_links import RelayedLinks
+from ..netns.links.wiring import BRIDGE
+from ..netns.linux.namespaces import inside, quiet_namespace
+from ..netns.linux.sockets import INTERFACE_INDEX
+from ..netns.linux.tools import PATH
+from .installed import interpreter
 
 LIMIT_S = 60.0
 """The time limit, in seconds, for Mininet to create one node or link, or to start all switches.

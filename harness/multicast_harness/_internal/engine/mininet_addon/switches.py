@@ -17,10 +17,10 @@ from typing import Any
 from mininet.log import error
 from mininet.node import Switch
 
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.offload import compute_checksums
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..netns.linux.namespaces import inside
+from ..netns.linux.offload import compute_checksums
 
 READY = "ready"
 SETTINGS = (

@@ -10,8 +10,8 @@ import yaml
 from mininet.topo import Topo
 
 from multicast_harness import shipped
-from multicast_harness._internal.engine.mininet_addon.command_line import plan_of
 from multicast_harness._internal.scenario.topology import SUFFIX
+from .command_line import plan_of
 
 Value = str | int | float
 

@@ -7,9 +7,9 @@ therefore always produces the same records.
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.common.base import Emit, Options
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Emit, Options
 
 
 class ModelBackend:
@@ -46,7 +46,7 @@ class ModelBackend:
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
         """Return a message for each part of the plan that cannot be simulated."""
-        from multicast_harness._internal.engine.model.limits import refusals  # noqa: PLC0415
+        from .limits import refusals  # noqa: PLC0415
 
         return refusals(plan)
 
@@ -64,7 +64,7 @@ class ModelBackend:
         del options
         if plan.has_storm:  # the simulation would never finish
             raise LabError("; ".join(self.refusals(plan)))
-        from multicast_harness._internal.engine.model.simulation import Simulation  # noqa: PLC0415
+        from .simulation import Simulation  # noqa: PLC0415
 
         Simulation(
             plan,

@@ -12,18 +12,13 @@ from functools import partial
 from random import Random
 from typing import Protocol
 
-from multicast_harness._internal.engine.common.link_queue import (
-    FrameTraits,
-    LinkQueue,
-    applies_to_traits,
-    traits_of,
-)
-from multicast_harness._internal.engine.common.rate_queue import RateQueues
-from multicast_harness._internal.engine.model.event_queue import EventQueue, Receive
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT, udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, UDP, Packet
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from ..common.link_queue import FrameTraits, LinkQueue, applies_to_traits, traits_of
+from ..common.rate_queue import RateQueues
+from .event_queue import EventQueue, Receive
 
 ETHERNET_HEADER = 14
 _VLAN_HEADER = 4

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.model.cables import LinkEnd
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.flows import Flows
-from multicast_harness._internal.engine.model.sockets import Sockets
 from multicast_harness._internal.net.protocols.probes.program import Endpoint, NetworkChanged
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from .cables import LinkEnd
+from .event_queue import EventQueue
+from .flows import Flows
+from .sockets import Sockets
 
 
 class ChangeNotices:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd
 from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame
 from multicast_harness._internal.net.protocols.firewall.packet import Packet
 from multicast_harness._internal.net.wire.membership import Address
@@ -20,6 +19,7 @@ from multicast_harness._internal.plan.types.filtering import (
 )
 from multicast_harness._internal.plan.types.model import End, Plan
 from multicast_harness._internal.plan.types.partitions import Partition
+from .cables import DatagramType, LinkEnd
 
 _SOURCE_MAC = slice(6, 12)
 

@@ -16,19 +16,19 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from multicast_harness._internal.analysis.observations.model import Arrived, Sent
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd, StreamDatagram
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.hosts import Host
-from multicast_harness._internal.engine.model.paths import Paths, Reached
-from multicast_harness._internal.engine.model.reassembly import Reassembly
-from multicast_harness._internal.engine.model.switches import Switch
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.fragments import packet_sizes
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness._internal.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
+from ..common.base import Emit
+from .cables import DatagramType, LinkEnd, StreamDatagram
+from .event_queue import EventQueue
+from .hosts import Host
+from .paths import Paths, Reached
+from .reassembly import Reassembly
+from .switches import Switch
 
 _MAX_BUFFERED_ARRIVALS = 1000
 _NO_ROUTE = "ENETUNREACH"

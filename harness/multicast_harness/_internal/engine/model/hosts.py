@@ -14,11 +14,6 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from random import Random
 
-from multicast_harness._internal.engine.common.forged_frames import frame_of
-from multicast_harness._internal.engine.common.protocol_records import Journal
-from multicast_harness._internal.engine.model.cables import Datagram, DatagramType, LinkEnd
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.report_refresh import RefreshCache
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.dialect import read as read_frame
 from multicast_harness._internal.net.protocols.effects import (
@@ -46,6 +41,11 @@ from multicast_harness._internal.plan.types.model import (
     PlanHost,
     PlanStream,
 )
+from ..common.forged_frames import frame_of
+from ..common.protocol_records import Journal
+from .cables import Datagram, DatagramType, LinkEnd
+from .event_queue import EventQueue
+from .report_refresh import RefreshCache
 
 INTERFACE = "eth0"
 _NO_MAC = bytes(6)
@@ -502,6 +502,6 @@ def _linux(host: PlanHost, prefix_length: int, speed: float) -> Iterable[HostCon
 def _firewall(plan: PlanHost, network: Plan) -> PacketFilter | None:
     if not plan.firewall:
         return None
-    from multicast_harness._internal.engine.model.firewall_limits import InterfaceFirewall  # noqa: PLC0415  most hosts have no firewall
+    from .firewall_limits import InterfaceFirewall  # noqa: PLC0415  most hosts have no firewall
 
     return InterfaceFirewall(plan, network, network.addresses_of(plan)).passes

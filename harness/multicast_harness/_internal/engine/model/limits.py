@@ -34,7 +34,7 @@ def _programs(plan: Plan) -> Iterator[str]:
 def _linux_state(plan: Plan) -> Iterator[str]:
     if not plan.linux_hosts:
         return
-    from multicast_harness._internal.engine.model import router_firewalls  # noqa: PLC0415  most hosts have no Linux state
+    from . import router_firewalls  # noqa: PLC0415  most hosts have no Linux state
 
     remedy = "run the scenario in a lab with --backend netns or --backend virtual"
     if others := [name for name in plan.linux_hosts if not router_firewalls.is_simulated(plan, name)]:
@@ -98,7 +98,7 @@ def _firewalls(plan: Plan) -> Iterator[str]:
             carriers.setdefault(host.firewall, []).append(host)
     if not carriers:
         return
-    from multicast_harness._internal.engine.model.firewall_limits import ip_versions, unsupported_rules  # noqa: PLC0415  most hosts have no rules
+    from .firewall_limits import ip_versions, unsupported_rules  # noqa: PLC0415  most hosts have no rules
 
     protocols = tuple({stream.protocol for stream in plan.streams if not stream.is_udp})
     for commands, hosts in carriers.items():

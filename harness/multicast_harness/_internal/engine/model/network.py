@@ -13,16 +13,6 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.observations.model import Membership
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.protocol_records import Journal
-from multicast_harness._internal.engine.common.rate_queue import RateQueues
-from multicast_harness._internal.engine.model.cables import Datagram, LinkEnd, StreamDatagram
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.flows import Flows
-from multicast_harness._internal.engine.model.headers import Headers
-from multicast_harness._internal.engine.model.hosts import INTERFACE, Host
-from multicast_harness._internal.engine.model.switches import Switch
-from multicast_harness._internal.engine.model.vxlan import VxlanSwitch
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
@@ -40,9 +30,19 @@ from multicast_harness._internal.plan.types.model import (
 )
 from multicast_harness._internal.plan.types.partitions import Partition
 from multicast_harness._internal.plan.types.routing import Routing
+from ..common.base import Emit
+from ..common.protocol_records import Journal
+from ..common.rate_queue import RateQueues
+from .cables import Datagram, LinkEnd, StreamDatagram
+from .event_queue import EventQueue
+from .flows import Flows
+from .headers import Headers
+from .hosts import INTERFACE, Host
+from .switches import Switch
+from .vxlan import VxlanSwitch
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.model.udp import Udp
+    from .udp import Udp
 Ends = dict[tuple[str, str], LinkEnd]
 """All link ends, keyed by device and port."""
 
@@ -73,7 +73,7 @@ class Network:
     @cached_property
     def udp(self) -> Udp:
         """The simulated UDP layer, which probe programs use for their sockets."""
-        from multicast_harness._internal.engine.model.udp import Udp  # noqa: PLC0415  most plans have no programs
+        from .udp import Udp  # noqa: PLC0415  most plans have no programs
 
         return Udp(self._plan, self._agenda, self.hosts, self.flows)
 
@@ -119,7 +119,7 @@ class Network:
 
     def _load_rules(self, router: str, commands: Sequence[HostCommand]) -> None:
         """Replace the firewall of a router with the rules that a sequence of commands loads."""
-        from multicast_harness._internal.engine.model.router_firewalls import ForwardFilter  # noqa: PLC0415  most routers have no rules
+        from .router_firewalls import ForwardFilter  # noqa: PLC0415  most routers have no rules
 
         firewall = self.flows.paths.firewalls[router] = ForwardFilter(self._plan, router, commands)
         for interface in self._plan.interfaces_of(router):
@@ -257,7 +257,7 @@ class Network:
 
     def partition(self, partitions: Sequence[Partition]) -> None:
         """Replace the active partitions, and install them together with the filters of the switch ports."""
-        from multicast_harness._internal.engine.model.filters import install_link_filters  # noqa: PLC0415  rarely needed
+        from .filters import install_link_filters  # noqa: PLC0415  rarely needed
 
         self._partitions = partitions
         install_link_filters(self._plan, self._ends, partitions)

@@ -10,15 +10,15 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.engine.model.cables import DatagramType, LinkEnd
-from multicast_harness._internal.engine.model.hosts import Host
-from multicast_harness._internal.engine.model.switches import Switch
 from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
 from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness._internal.plan.types.routing import Routing
+from .cables import DatagramType, LinkEnd
+from .hosts import Host
+from .switches import Switch
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.model.router_firewalls import ForwardFilter
+    from .router_firewalls import ForwardFilter
 
 _MIN_FORWARDING_TTL = 2
 """The minimum TTL that a packet needs to be forwarded by a router.

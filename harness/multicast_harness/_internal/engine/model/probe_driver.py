@@ -9,8 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.engine.model.event_queue import Alarm, EventQueue
-from multicast_harness._internal.engine.model.udp import Udp
 from multicast_harness._internal.net.protocols.probes.program import (
     Effect,
     Event,
@@ -22,6 +20,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
     Transmit,
 )
 from multicast_harness._internal.net.sockets.driver import Listener
+from .event_queue import Alarm, EventQueue
+from .udp import Udp
 
 
 class ProgramClock:

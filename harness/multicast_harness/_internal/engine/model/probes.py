@@ -9,20 +9,20 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import partial
 
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.host_programs import KILLED, ProgramRole, ScheduledProgram
-from multicast_harness._internal.engine.common.paused_program import with_pauses
-from multicast_harness._internal.engine.common.probe_programs import programs_of
-from multicast_harness._internal.engine.common.probe_records import HostToolRecorder, ToolRecords
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.flows import Flows
-from multicast_harness._internal.engine.model.probe_driver import ProgramClock, ProgramDriver
-from multicast_harness._internal.engine.model.steady import ClusterSkipper
-from multicast_harness._internal.engine.model.udp import Udp
 from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness._internal.net.protocols.totem.program import ClusterNode
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..common.base import Emit
+from ..common.host_programs import KILLED, ProgramRole, ScheduledProgram
+from ..common.paused_program import with_pauses
+from ..common.probe_programs import programs_of
+from ..common.probe_records import HostToolRecorder, ToolRecords
+from .event_queue import EventQueue
+from .flows import Flows
+from .probe_driver import ProgramClock, ProgramDriver
+from .steady import ClusterSkipper
+from .udp import Udp
 
 _FAILED = 1
 _INTERRUPTS = 2

@@ -11,16 +11,16 @@ from collections.abc import Callable
 from functools import partial
 
 from multicast_harness._internal.analysis.observations.model import ReassemblyState
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.model.cables import Datagram, DatagramType
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.hosts import Host
 from multicast_harness._internal.net.protocols.fragments import (
     QUEUE_BYTES,
     REASSEMBLY_LIMIT_BYTES,
     REASSEMBLY_TIMEOUT_S,
     fragment_memory,
 )
+from ..common.base import Emit
+from .cables import Datagram, DatagramType
+from .event_queue import EventQueue
+from .hosts import Host
 
 _NEARLY_FULL_BYTES = REASSEMBLY_LIMIT_BYTES * 3 // 4
 """Below this usage, the fragments of any single datagram fit into the memory."""

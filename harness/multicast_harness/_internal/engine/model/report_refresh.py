@@ -13,10 +13,10 @@ existing entries.
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.model.cables import LinkEnd
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.switches import Switch
 from multicast_harness._internal.net.protocols.frame_classification import Renewal
+from .cables import LinkEnd
+from .event_queue import EventQueue
+from .switches import Switch
 
 
 class RefreshCache:

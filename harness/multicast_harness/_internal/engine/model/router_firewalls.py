@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.engine.model.cables import DatagramType
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
@@ -17,6 +16,7 @@ from multicast_harness._internal.plan.router_rules import (
 )
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost
+from .cables import DatagramType
 
 
 def is_simulated(plan: Plan, host: str) -> bool:

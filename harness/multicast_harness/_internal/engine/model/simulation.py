@@ -17,10 +17,6 @@ from itertools import groupby
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.observations.model import Phase, Remark
-from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.common.timeline import Timeline
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.network import Network
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.host_config import HostConfig
 from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
@@ -35,9 +31,13 @@ from multicast_harness._internal.plan.settings.hosts import (
 from multicast_harness._internal.plan.types.by_protocol import ByProtocol
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..common.base import Emit
+from ..common.timeline import Timeline
+from .event_queue import EventQueue
+from .network import Network
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.model.probes import Probes
+    from .probes import Probes
 
 _SETTLE_REAL_S = 0.03
 """The time, in real seconds, that a lab on an idle host needs to converge before the scenario starts."""
@@ -99,7 +99,7 @@ class Simulation:
             yield from switch.machines()
 
     def _make_tools(self) -> Probes:
-        from multicast_harness._internal.engine.model.probes import Probes  # noqa: PLC0415  most plans have no tools
+        from .probes import Probes  # noqa: PLC0415  most plans have no tools
 
         return Probes(self._plan, self._agenda, self.network.udp, self._emit)
 

@@ -11,9 +11,6 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from multicast_harness._internal.engine.model.cables import DatagramType
-from multicast_harness._internal.engine.model.event_queue import Departure
-from multicast_harness._internal.engine.model.hosts import Host
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, State
 from multicast_harness._internal.net.protocols.probes.program import (
@@ -24,6 +21,9 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
 )
 from multicast_harness._internal.net.wire.membership import Address
+from .cables import DatagramType
+from .event_queue import Departure
+from .hosts import Host
 
 MAX_PAYLOAD = {4: 65507, 6: 65527}
 """The maximum UDP payload per IP version (RFC 768, RFC 791 section 3.1, RFC 8200 section 3)."""

@@ -10,14 +10,14 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.engine.model.cables import LinkEnd
-from multicast_harness._internal.engine.model.event_queue import Alarm, EventQueue
-from multicast_harness._internal.engine.model.flows import Flows
-from multicast_harness._internal.engine.model.probe_driver import ProgramClock, ProgramDriver
 from multicast_harness._internal.net.protocols.totem.program import ClusterNode
 from multicast_harness._internal.net.protocols.totem.skipping import SteadyCluster
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from .cables import LinkEnd
+from .event_queue import Alarm, EventQueue
+from .flows import Flows
+from .probe_driver import ProgramClock, ProgramDriver
 
 _CHECK_AFTER_S = 0.125
 """The delay, in seconds, between a change and the first attempt to suspend the nodes."""

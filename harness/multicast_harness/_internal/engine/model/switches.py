@@ -11,10 +11,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.engine.common.protocol_records import Journal
-from multicast_harness._internal.engine.common.snooping_driver import ProtocolPlane, SnoopingDriver
-from multicast_harness._internal.engine.model.cables import Datagram, DatagramType, LinkEnd, ReceiverGroup
-from multicast_harness._internal.engine.model.event_queue import Alarm, EventQueue
 from multicast_harness._internal.net.protocols.dialect import Dialect, is_general_query
 from multicast_harness._internal.net.protocols.effects import Send, TableChange
 from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
@@ -24,6 +20,10 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.pim import ALL_PIM_ROUTERS_V4, ALL_PIM_ROUTERS_V6, carries_pim
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import PlanSwitch
+from ..common.protocol_records import Journal
+from ..common.snooping_driver import ProtocolPlane, SnoopingDriver
+from .cables import Datagram, DatagramType, LinkEnd, ReceiverGroup
+from .event_queue import Alarm, EventQueue
 
 Changing = Callable[[Dialect, Address | None], None]
 """A callback that is invoked before a switch changes how it forwards a group.

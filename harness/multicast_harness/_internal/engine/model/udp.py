@@ -13,14 +13,21 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from itertools import count, cycle
 
-from multicast_harness._internal.engine.model.cables import Datagram, DatagramType, StreamDatagram
-from multicast_harness._internal.engine.model.change_notices import ChangeNotices
-from multicast_harness._internal.engine.model.connections import Connections
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.flows import Flows
-from multicast_harness._internal.engine.model.hosts import Host
-from multicast_harness._internal.engine.model.paths import Reached
-from multicast_harness._internal.engine.model.sockets import (
+from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, Direction, Packet, State
+from multicast_harness._internal.net.protocols.fragments import packet_sizes
+from multicast_harness._internal.net.protocols.probes.program import Endpoint, SocketSpec
+from multicast_harness._internal.net.wire import probe
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
+from multicast_harness._internal.plan.types.model import Cast, Plan
+from .cables import Datagram, DatagramType, StreamDatagram
+from .change_notices import ChangeNotices
+from .connections import Connections
+from .event_queue import EventQueue
+from .flows import Flows
+from .hosts import Host
+from .paths import Reached
+from .sockets import (
     MAX_PAYLOAD,
     DatagramPath,
     NumberedOwner,
@@ -31,13 +38,6 @@ from multicast_harness._internal.engine.model.sockets import (
     collide,
     main_socket_matches,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, Direction, Packet, State
-from multicast_harness._internal.net.protocols.fragments import packet_sizes
-from multicast_harness._internal.net.protocols.probes.program import Endpoint, SocketSpec
-from multicast_harness._internal.net.wire import probe
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
-from multicast_harness._internal.plan.types.model import Cast, Plan
 
 _EPHEMERAL_PORTS = range(40001, 61000)
 """The range of UDP ports that are assigned to sockets which do not request a specific port.

@@ -11,12 +11,6 @@ from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address
 from random import Random
 
-from multicast_harness._internal.engine.common.protocol_records import Journal
-from multicast_harness._internal.engine.model.cables import Datagram, DatagramType, LinkEnd
-from multicast_harness._internal.engine.model.event_queue import EventQueue
-from multicast_harness._internal.engine.model.hosts import INTERFACE, Host
-from multicast_harness._internal.engine.model.paths import Paths
-from multicast_harness._internal.engine.model.switches import Changing, Switch
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Effect, Send
 from multicast_harness._internal.net.protocols.host import MembershipHost
 from multicast_harness._internal.net.protocols.host_config import HostConfig
@@ -25,6 +19,12 @@ from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness._internal.plan.types.model import PlanSwitch, PlanVxlan
 from multicast_harness._internal.plan.types.overlays import HEADERS
+from ..common.protocol_records import Journal
+from .cables import Datagram, DatagramType, LinkEnd
+from .event_queue import EventQueue
+from .hosts import INTERFACE, Host
+from .paths import Paths
+from .switches import Changing, Switch
 
 _UNICAST_HOPS = 64
 

@@ -9,15 +9,15 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.observations.model import Remark
-from multicast_harness._internal.engine.common.base import Emit, Options
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Emit, Options
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from multicast_harness._internal.engine.netns.external.ports import ExternalPort
-    from multicast_harness._internal.engine.netns.links.wiring import MakeWiring
+    from .external.ports import ExternalPort
+    from .links.wiring import MakeWiring
 
 
 class NetnsBackend:
@@ -35,7 +35,7 @@ class NetnsBackend:
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
         """Return the reasons why this backend cannot run the plan."""
-        from multicast_harness._internal.engine.netns.network.limits import refusals  # noqa: PLC0415
+        from .network.limits import refusals  # noqa: PLC0415
 
         if plan.programs and plan.speed != 1:
             return (
@@ -48,23 +48,23 @@ class NetnsBackend:
 
     def check_host(self) -> None:
         """Raise HostError with a suggested fix if this host cannot run labs."""
-        from multicast_harness._internal.engine.netns.linux.userns import check_isolation  # noqa: PLC0415
+        from .linux.userns import check_isolation  # noqa: PLC0415
 
         check_isolation()
 
     def check_tools(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if the plan needs a missing program, privilege or device."""
         if plan.installed_fencing:
-            from multicast_harness._internal.engine.netns.fencing.requirements import check_real_time  # noqa: PLC0415
+            from .fencing.requirements import check_real_time  # noqa: PLC0415
 
             check_real_time(plan)
         self.check_programs(plan)
 
     def check_programs(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if the plan needs a missing program or real switch."""
-        from multicast_harness._internal.engine.netns.hosts import host_state  # noqa: PLC0415
-        from multicast_harness._internal.engine.netns.switches import vswitchd  # noqa: PLC0415
-        from multicast_harness._internal.engine.netns.workloads import installed_programs  # noqa: PLC0415
+        from .hosts import host_state  # noqa: PLC0415
+        from .switches import vswitchd  # noqa: PLC0415
+        from .workloads import installed_programs  # noqa: PLC0415
 
         mapped = {plan.switch(name).chassis for name in plan.real_switches}
         if unmapped := [name for name in plan.requires_real if name not in mapped]:
@@ -83,7 +83,7 @@ class NetnsBackend:
         The process is left in a separate network namespace. Raises HostRefusedError with a suggested fix if
         the kernel rejects an operation.
         """
-        from multicast_harness._internal.engine.netns.external.attachment import attached  # noqa: PLC0415
+        from .external.attachment import attached  # noqa: PLC0415
 
         with attached(plan, options.real_switch, emit) as external:
             self._run_isolated(plan, options, emit, external)
@@ -91,11 +91,11 @@ class NetnsBackend:
     def _run_isolated(
         self, plan: Plan, options: Options, emit: Emit, external: Mapping[str, ExternalPort]
     ) -> None:
-        from multicast_harness._internal.engine.control.host_protection import protect_host  # noqa: PLC0415
-        from multicast_harness._internal.engine.netns.lab import Lab  # noqa: PLC0415  pyroute2 takes 0.3 s to import
-        from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring  # noqa: PLC0415
-        from multicast_harness._internal.engine.netns.linux.error_hints import refused  # noqa: PLC0415
-        from multicast_harness._internal.engine.netns.linux.userns import isolate  # noqa: PLC0415
+        from ..control.host_protection import protect_host  # noqa: PLC0415
+        from .lab import Lab  # noqa: PLC0415  pyroute2 takes 0.3 s to import
+        from .links.veth_wiring import VethWiring  # noqa: PLC0415
+        from .linux.error_hints import refused  # noqa: PLC0415
+        from .linux.userns import isolate  # noqa: PLC0415
 
         isolate()
         try:

@@ -18,39 +18,39 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Self
 
 from multicast_harness._internal.analysis.observations.model import HostDisturbance, Phase
-from multicast_harness._internal.engine.common.base import Emit, Options
-from multicast_harness._internal.engine.common.priority import raised_priority
-from multicast_harness._internal.engine.common.timeline import Timeline
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort
-from multicast_harness._internal.engine.netns.hosts.reassembly import ReassemblyMonitor
-from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring
-from multicast_harness._internal.engine.netns.links.wiring import MakeWiring
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.network.address_moves import move_address
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries
-from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
-from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes
-from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
-from multicast_harness._internal.engine.netns.recording.stalls import StallMonitor
-from multicast_harness._internal.engine.netns.state_files import record_host_states
-from multicast_harness._internal.engine.netns.workloads.bulk import BulkFlow
-from multicast_harness._internal.engine.netns.workloads.capture import Capture
-from multicast_harness._internal.engine.netns.workloads.connections import ConnectionProbes
-from multicast_harness._internal.engine.netns.workloads.initial_joins import InitialJoins
-from multicast_harness._internal.engine.netns.workloads.marking import ClusterMarks
-from multicast_harness._internal.engine.netns.workloads.probes import Probes
-from multicast_harness._internal.engine.netns.workloads.query_sniffers import QuerySniffers
-from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
+from ..common.base import Emit, Options
+from ..common.priority import raised_priority
+from ..common.timeline import Timeline
+from .external.ports import ExternalPort
+from .hosts.reassembly import ReassemblyMonitor
+from .links.veth_wiring import VethWiring
+from .links.wiring import MakeWiring
+from .linux.namespaces import inside
+from .network.address_moves import move_address
+from .network.devices import Devices
+from .persistent.live_traffic import Deliveries
+from .persistent.node_power import NodePower
+from .persistent.sandboxes import Sandboxes
+from .recording.clock import Clock, to_microseconds
+from .recording.stalls import StallMonitor
+from .state_files import record_host_states
+from .workloads.bulk import BulkFlow
+from .workloads.capture import Capture
+from .workloads.connections import ConnectionProbes
+from .workloads.initial_joins import InitialJoins
+from .workloads.marking import ClusterMarks
+from .workloads.probes import Probes
+from .workloads.query_sniffers import QuerySniffers
+from .workloads.traffic import Traffic
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.common.programs import Controller
-    from multicast_harness._internal.engine.netns.fencing.devices import FencingDevices
-    from multicast_harness._internal.engine.netns.persistent.scheduled_programs import ScheduledPrograms
+    from ..common.programs import Controller
+    from .fencing.devices import FencingDevices
+    from .persistent.scheduled_programs import ScheduledPrograms
 
 _QUIET_S = 0.002
 _ARRIVAL_LIMIT_S = 2.0
@@ -258,7 +258,7 @@ class Lab:
 
     def serve_test(self, controller: Controller) -> None:
         """Serve a test's requests until the test has finished, without sending the plan's traffic."""
-        from multicast_harness._internal.engine.netns.persistent.lockstep import Lockstep  # noqa: PLC0415  see build
+        from .persistent.lockstep import Lockstep  # noqa: PLC0415  see build
 
         assert self._options.programs is not None
         self._phase("run")
@@ -282,7 +282,7 @@ class Lab:
         """Keep the lab running and serve user commands until a user interrupts the lab."""
         self._flush()
         if (keep := self._options.keep) is not None:
-            from multicast_harness._internal.engine.netns.persistent.daemon import LabDaemon  # noqa: PLC0415  see build
+            from .persistent.daemon import LabDaemon  # noqa: PLC0415  see build
 
             parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock
             allowed = self._options.allow_host_control
@@ -354,8 +354,8 @@ class Lab:
                 self._emit(record)
 
     def _open_fencing(self) -> None:
-        from multicast_harness._internal.engine.netns.fencing.devices import FencingDevices  # noqa: PLC0415  rarely needed
-        from multicast_harness._internal.engine.netns.fencing.node_resets import NodeResets  # noqa: PLC0415
+        from .fencing.devices import FencingDevices  # noqa: PLC0415  rarely needed
+        from .fencing.node_resets import NodeResets  # noqa: PLC0415
 
         resets = NodeResets(
             self._plan, self._loop, self._clock, self._emit, self._execute, self._tools.follow_reset
@@ -373,7 +373,7 @@ class Lab:
         self._reassembly.scale_timeouts()
 
     def _open_programs(self) -> None:
-        from multicast_harness._internal.engine.netns.persistent.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
+        from .persistent.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
 
         if self._options.programs is None:
             raise LabError("this lab has not been allowed to run the programs of the scenario")

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.common.inspection import inspected_hosts, state_file
 from multicast_harness._internal.errors import write_error
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Options
+from ..common.inspection import inspected_hosts, state_file
 
 
 def record_host_states(

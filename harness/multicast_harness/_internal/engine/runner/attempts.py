@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.files import write_atomically
+from .outcome import Outcome
 
 ATTEMPTS = "attempts.txt"
 """The file in each attempt's folder that lists the folder names of all attempts, in order."""

@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from importlib import import_module
 
-from multicast_harness._internal.engine.common.base import Backend, Emit, Options
-from multicast_harness._internal.engine.kernels.support import is_supported_host
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.net.sockets.platform import is_linux, require_linux
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Backend, Emit, Options
+from ..kernels.support import is_supported_host
 
 Factory = Callable[..., Backend]
 
@@ -145,7 +145,7 @@ def default_for_programs() -> str:
 
     Warn if real time is used only because the kernel was built by another release.
     """
-    from multicast_harness._internal.engine.kernels import cache  # noqa: PLC0415  needed only for programs
+    from ..kernels import cache  # noqa: PLC0415  needed only for programs
 
     name = first_available((VIRTUAL, DEFAULT))
     if name != VIRTUAL and not cache.kernels() and any(cache.folder().glob("*/linux")):

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.predict import Prediction
 from multicast_harness._internal.plan.types.conditional import without_folder
 from multicast_harness._internal.plan.types.model import Plan
+from .predict import Prediction
 
 
 def cacheable_assumptions(prediction: Prediction) -> tuple[Assumption, ...]:

@@ -8,9 +8,9 @@ from itertools import product
 from pathlib import PurePosixPath
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.images.prepared import PreparedImage
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
 from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramOperation
+from ..images.prepared import PreparedImage
 
 _INIT_SYSTEMS = frozenset({"init", "systemd"})
 _FORWARDING_INITS = frozenset({"tini", "dumb-init", "catatonit"})

@@ -9,17 +9,17 @@ from __future__ import annotations
 
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.engine.common.inspection import HostInspector
-from multicast_harness._internal.engine.runner.backends import create
-from multicast_harness._internal.engine.runner.events import Finished, Listener, ignore
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.real_switch import attach_real_switch
-from multicast_harness._internal.engine.runner.session import RunRequest, preload, run_plan
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.inspection import HostInspector
+from .backends import create
+from .events import Finished, Listener, ignore
+from .folder import DEFAULT_PARENT
+from .outcome import Outcome
+from .pool import Pool
+from .predict import predict
+from .real_switch import attach_real_switch
+from .session import RunRequest, preload, run_plan
 
 
 class Runs:

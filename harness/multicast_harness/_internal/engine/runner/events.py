@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.engine.runner.outcome import Outcome
+from .outcome import Outcome
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

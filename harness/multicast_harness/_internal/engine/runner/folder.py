@@ -13,9 +13,6 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.engine.locks import try_lock
-from multicast_harness._internal.engine.runner import plan_file
-from multicast_harness._internal.engine.runner.paths import relative_path
 from multicast_harness._internal.errors import (
     FOLDER_OPTION,
     Problem,
@@ -24,6 +21,9 @@ from multicast_harness._internal.errors import (
     write_error,
 )
 from multicast_harness._internal.plan.types.model import Plan
+from ..locks import try_lock
+from . import plan_file
+from .paths import relative_path
 
 DEFAULT_PARENT = Path(".harness")
 TESTS_FOLDER = ".tests"

@@ -12,12 +12,7 @@ from multicast_harness._internal.analysis.explanation.lab_hosts.passages import 
 from multicast_harness._internal.analysis.explanation.trace import unexplained_passages
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import HostChecked
-from multicast_harness._internal.engine.common.inspection import (
-    HostInspector,
-    inspected_hosts,
-    inspected_streams,
-    state_file,
-)
+from ..common.inspection import HostInspector, inspected_hosts, inspected_streams, state_file
 
 
 def diagnose_hosts(history: History, folder: Path, inspector: HostInspector) -> Iterator[HostChecked]:

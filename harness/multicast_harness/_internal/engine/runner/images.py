@@ -8,9 +8,6 @@ from dataclasses import replace
 from itertools import product
 from pathlib import Path, PurePosixPath
 
-from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.runner.container_limits import container_assumptions, planned_uses
-from multicast_harness._internal.engine.runner.events import Listener, PhaseEntered
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.implementations import Made
@@ -19,6 +16,9 @@ from multicast_harness._internal.plan.types.programs import PlanProgram
 from multicast_harness._internal.plan.workloads.images import ownership_assumptions
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.site.cluster import Transport
+from ..images.prepared import PreparedImage
+from .container_limits import container_assumptions, planned_uses
+from .events import Listener, PhaseEntered
 
 _MAX_LINKS = 40
 """The number of symbolic links that Linux follows in one path (path_resolution(7))."""
@@ -33,7 +33,7 @@ def prepare_images(
     """
     prepared = {}
     for image in images:
-        from multicast_harness._internal.engine.images.preparation import prepare  # noqa: PLC0415  most plans have no images
+        from ..images.preparation import prepare  # noqa: PLC0415  most plans have no images
 
         prepared[image.name] = prepare(image.source, plan.file.parent, on_progress)
     if not prepared:
@@ -84,8 +84,8 @@ def _describe_obstacle(program: PlanProgram, image: PreparedImage) -> str:
 
 def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[Problem]:
     """Yield an error for each program of an installed tool that is missing in an image of its host."""
-    from multicast_harness._internal.engine.netns.workloads.installed_programs import required_programs  # noqa: PLC0415  needs Linux
-    from multicast_harness._internal.engine.node_programs.isolation import TOOL_PATH  # noqa: PLC0415
+    from ..netns.workloads.installed_programs import required_programs  # noqa: PLC0415  needs Linux
+    from ..node_programs.isolation import TOOL_PATH  # noqa: PLC0415
 
     installed = [tool for tool in plan.tools if tool.made is Made.SYSTEM]
     for tool, image in product(installed, plan.used_images):
@@ -104,8 +104,8 @@ def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterato
 
 def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None:
     """Raise ScenarioError if the corosync of an image was built without the transport of its cluster."""
-    from multicast_harness._internal.engine.common.probe_programs import installed_program  # noqa: PLC0415  slow to import
-    from multicast_harness._internal.engine.netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
+    from ..common.probe_programs import installed_program  # noqa: PLC0415  slow to import
+    from ..netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
 
     for tool, image in product(installed_clusters(plan), plan.used_images):
         if tool.transport is Transport.KNET:

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.engine.common.base import PersistentLabSettings
-from multicast_harness._internal.engine.control import addresses
-from multicast_harness._internal.engine.runner.detach import outlive_parent
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.retry import is_final
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.loader import load
+from ..common.base import PersistentLabSettings
+from ..control import addresses
+from .detach import outlive_parent
+from .outcome import Outcome
+from .request import RunRequest
+from .retry import is_final
 
 
 def of_run(request: RunRequest, outcome: Callable[[], Outcome]) -> PersistentLabSettings | None:

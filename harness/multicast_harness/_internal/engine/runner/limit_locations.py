@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.engine.common.base import Backend, UnsupportedSetting
-from multicast_harness._internal.engine.runner.backends import DEFAULT
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario import source
 from multicast_harness._internal.scenario.source import duration
 from multicast_harness._internal.scenario.values import split_vlan
+from ..common.base import Backend, UnsupportedSetting
+from .backends import DEFAULT
 
 _SECTIONS = ("switches", "bridges", "routers", "nodes")
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from multicast_harness._internal.engine.common.priority import can_raise_priority
 from multicast_harness._internal.net.sockets import platform
 from multicast_harness._internal.plan.types.model import Cast, Plan
 from multicast_harness._internal.plan.workloads.cluster_pace import sustainable_speed
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..common.priority import can_raise_priority
 
 LABS_PER_CORE = 12
 """Maximum number of concurrent labs per core, regardless of the measured load."""

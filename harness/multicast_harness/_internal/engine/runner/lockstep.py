@@ -12,23 +12,16 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.engine.common.base import Backend, Emit, Options
-from multicast_harness._internal.engine.common.processor_watch import ProcessorWatch
-from multicast_harness._internal.engine.common.programs import (
-    Advance,
-    Call,
-    Finish,
-    LabConnection,
-    Reply,
-    Request,
-)
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.folder import LOG
-from multicast_harness._internal.engine.runner.pool import GRACE_PER_HOST_S, GRACE_S
-from multicast_harness._internal.engine.runner.workers import Worker, check_host
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Backend, Emit, Options
+from ..common.processor_watch import ProcessorWatch
+from ..common.programs import Advance, Call, Finish, LabConnection, Reply, Request
+from . import backends
+from .folder import LOG
+from .pool import GRACE_PER_HOST_S, GRACE_S
+from .workers import Worker, check_host
 
 if TYPE_CHECKING:
     from multicast_harness._internal.net.sockets.loop import Loop

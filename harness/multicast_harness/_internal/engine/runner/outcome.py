@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.analysis.verdicts.judge import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.model import result_assumptions
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.program_checks import ALLOW_OPTION
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.verdict import decide
+from .program_checks import ALLOW_OPTION
 
 if TYPE_CHECKING:
     from multicast_harness._internal.analysis.comparison.model import Comparison
@@ -88,7 +88,7 @@ class Outcome:
     @property
     def is_stalled(self) -> bool:
         """Return whether a program stalled virtual time, which makes the run inconclusive."""
-        from multicast_harness._internal.engine.common.programs import TimeStalledError  # noqa: PLC0415  predictions do not load it
+        from ..common.programs import TimeStalledError  # noqa: PLC0415  predictions do not load it
 
         return isinstance(self.error, TimeStalledError)
 

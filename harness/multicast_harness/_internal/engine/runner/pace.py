@@ -10,8 +10,8 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterable
 
-from multicast_harness._internal.engine.common.process_status import SchedulerTimes, read_times
-from multicast_harness._internal.engine.runner.load import BUSY_SHARE, WINDOW_S, cores
+from ..common.process_status import SchedulerTimes, read_times
+from .load import BUSY_SHARE, WINDOW_S, cores
 
 MAX_WAITING_PER_CORE = 1.0
 """The average number of labs that may be waiting for each core when another lab starts."""

@@ -10,23 +10,23 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Phase, Record
-from multicast_harness._internal.engine.common.base import Backend, Options, PersistentLabSettings
-from multicast_harness._internal.engine.control import addresses
-from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.events import Finished, LabLeftRunning, Listener, PhaseEntered
-from multicast_harness._internal.engine.runner.images import prepare_images, report_preparation
-from multicast_harness._internal.engine.runner.keep_running import name_of as name_of  # noqa: PLC0414  re-exported
-from multicast_harness._internal.engine.runner.keep_running import of_run as of_run  # noqa: PLC0414  re-exported
-from multicast_harness._internal.engine.runner.limit_locations import check_supported
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pool import GRACE_PER_HOST_S, GRACE_S
-from multicast_harness._internal.engine.runner.program_checks import check_allowed
-from multicast_harness._internal.engine.runner.recorder import HOLD_PHASE
-from multicast_harness._internal.engine.runner.workers import Lab, Worker, check_host, outlive_parent
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Backend, Options, PersistentLabSettings
+from ..control import addresses
+from . import backends
+from .events import Finished, LabLeftRunning, Listener, PhaseEntered
+from .images import prepare_images, report_preparation
+from .keep_running import name_of as name_of  # noqa: PLC0414  re-exported
+from .keep_running import of_run as of_run  # noqa: PLC0414  re-exported
+from .limit_locations import check_supported
+from .outcome import Outcome
+from .pool import GRACE_PER_HOST_S, GRACE_S
+from .program_checks import check_allowed
+from .recorder import HOLD_PHASE
+from .workers import Lab, Worker, check_host, outlive_parent
 
 _POLL_INTERVAL_S = 1.0
 

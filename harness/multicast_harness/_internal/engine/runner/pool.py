@@ -12,44 +12,24 @@ import time
 from dataclasses import dataclass, replace
 from functools import partial
 
-from multicast_harness._internal.engine.common.processor_watch import ProcessorWatch
-from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S
-from multicast_harness._internal.engine.runner import load
-from multicast_harness._internal.engine.runner.attempts import link_attempts
-from multicast_harness._internal.engine.runner.backends import create
-from multicast_harness._internal.engine.runner.events import (
-    Event,
-    Finished,
-    LabLeftRunning,
-    Listener,
-    PhaseEntered,
-    Queued,
-    ignore,
-)
-from multicast_harness._internal.engine.runner.folder import RunFolder
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.pace import Pace
-from multicast_harness._internal.engine.runner.real_switch import with_listening_time
-from multicast_harness._internal.engine.runner.recorder import HOLD_PHASE
-from multicast_harness._internal.engine.runner.retry import (
-    MIN_SUSPENSION_S,
-    explain_no_retry,
-    plan_retry,
-    remark,
-    with_stall_assumption,
-)
-from multicast_harness._internal.engine.runner.session import (
-    JUDGE_PHASE,
-    RunRequest,
-    cache_images,
-    preload,
-    prepare_run,
-)
-from multicast_harness._internal.engine.runner.workers import Worker, check_host, lab_of
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
+from ..common.processor_watch import ProcessorWatch
+from ..netns.external.survey import CONVERGENCE_S
+from . import load
+from .attempts import link_attempts
+from .backends import create
+from .events import Event, Finished, LabLeftRunning, Listener, PhaseEntered, Queued, ignore
+from .folder import RunFolder
+from .outcome import Outcome
+from .pace import Pace
+from .real_switch import with_listening_time
+from .recorder import HOLD_PHASE
+from .retry import MIN_SUSPENSION_S, explain_no_retry, plan_retry, remark, with_stall_assumption
+from .session import JUDGE_PHASE, RunRequest, cache_images, preload, prepare_run
+from .workers import Worker, check_host, lab_of
 
 GRACE_S = 60.0
 """Time allowed for building and tearing down a lab, in addition to the scenario's duration."""

@@ -11,14 +11,14 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.runner.backends import MODEL, create
-from multicast_harness._internal.engine.runner.events import Listener, ignore
-from multicast_harness._internal.engine.runner.limit_locations import check_supported
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.recorder import MemoryStore, RunMonitor
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Options
+from .backends import MODEL, create
+from .events import Listener, ignore
+from .limit_locations import check_supported
+from .outcome import Outcome
+from .recorder import MemoryStore, RunMonitor
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -30,15 +30,15 @@ from multicast_harness._internal.analysis.verdicts.crashes import describe_crash
 from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
 from multicast_harness._internal.analysis.verdicts.judge import Verdict, judge_history, overall
 from multicast_harness._internal.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
-from multicast_harness._internal.engine.common.base import Backend, Options, is_cpu_bound
-from multicast_harness._internal.engine.common.inspection import HostInspector
-from multicast_harness._internal.engine.runner.events import LabLeftRunning, Listener, PhaseEntered, Progress
-from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
 from multicast_harness._internal.scenario.source.duration import format_elapsed
+from ..common.base import Backend, Options, is_cpu_bound
+from ..common.inspection import HostInspector
+from .events import LabLeftRunning, Listener, PhaseEntered, Progress
+from .outcome import Outcome
 
 HOLD_PHASE = "hold"
 """The name of the phase in which a lab is left running after its scenario has ended.
@@ -189,7 +189,7 @@ class RunMonitor:
     def _diagnose_hosts(self) -> None:
         if self._inspector is None or self._folder is None:
             return
-        from multicast_harness._internal.engine.runner.host_diagnosis import diagnose_hosts  # noqa: PLC0415  most plans need none
+        from .host_diagnosis import diagnose_hosts  # noqa: PLC0415  most plans need none
 
         for record in diagnose_hosts(History(self._kept(), self._plan), self._folder, self._inspector):
             self._keeper.write(record)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from multicast_harness._internal.engine.common.inspection import HostInspector
-from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.inspection import HostInspector
+from ..common.real_switch import RealSwitch
+from .folder import DEFAULT_PARENT
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

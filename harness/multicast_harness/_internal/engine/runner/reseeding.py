@@ -13,8 +13,8 @@ from dataclasses import replace
 from multicast_harness._internal.analysis.comparison.compare import compare
 from multicast_harness._internal.analysis.comparison.model import Agreement, Comparison, DifferenceKind
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.types.model import Plan
+from .predict import predict
 
 MAX_SEEDS = 24
 """The maximum number of random seeds to try when the model differs from a lab run.

@@ -29,16 +29,16 @@ from multicast_harness._internal.analysis.comparison.model import Agreement
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.analysis.verdicts.stalls import MIN_STALL_S
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.engine.runner import load
-from multicast_harness._internal.engine.runner.backends import DEFAULT, VIRTUAL, create
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.engine.runner.sensitivity import is_predictable, statuses_of
 from multicast_harness._internal.errors import ExitCode, HarnessError, LabError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.source.duration import format_elapsed
+from . import load
+from .backends import DEFAULT, VIRTUAL, create
+from .outcome import Outcome
+from .predict import predict
+from .request import RunRequest
+from .sensitivity import is_predictable, statuses_of
 
 MAX_RETRIES = 2
 """The number of slower retries in real time. One more follows if the last did not run alone.

@@ -9,10 +9,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
+from .outcome import Outcome
 
 FILE = "alternatives.json"
 DEFAULT_ALTERNATIVES = 200

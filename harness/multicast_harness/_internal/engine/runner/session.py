@@ -15,25 +15,25 @@ from importlib import import_module
 
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import Recorder
-from multicast_harness._internal.engine.common.base import Backend, Options
-from multicast_harness._internal.engine.common.programs import scenario_settings
-from multicast_harness._internal.engine.runner import backends, plan_file
-from multicast_harness._internal.engine.runner.backends import MODEL, create
-from multicast_harness._internal.engine.runner.events import Listener, PhaseEntered, ignore
-from multicast_harness._internal.engine.runner.folder import RunFolder, claim, name_of, origin_of
-from multicast_harness._internal.engine.runner.images import prepare_images, report_preparation
-from multicast_harness._internal.engine.runner.limit_locations import check_supported
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.program_checks import check_allowed, check_program_files
-from multicast_harness._internal.engine.runner.recorder import JUDGE_PHASE as JUDGE_PHASE  # noqa: PLC0414  re-exported
-from multicast_harness._internal.engine.runner.recorder import RunMonitor
-from multicast_harness._internal.engine.runner.request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
-from multicast_harness._internal.engine.runner.scenario_copy import scenario_copy
-from multicast_harness._internal.engine.runner.transcripts import Transcripts
 from multicast_harness._internal.errors import HarnessError, HostError, write_error
 from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Backend, Options
+from ..common.programs import scenario_settings
+from . import backends, plan_file
+from .backends import MODEL, create
+from .events import Listener, PhaseEntered, ignore
+from .folder import RunFolder, claim, name_of, origin_of
+from .images import prepare_images, report_preparation
+from .limit_locations import check_supported
+from .outcome import Outcome
+from .program_checks import check_allowed, check_program_files
+from .recorder import JUDGE_PHASE as JUDGE_PHASE  # noqa: PLC0414  re-exported
+from .recorder import RunMonitor
+from .request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
+from .scenario_copy import scenario_copy
+from .transcripts import Transcripts
 
 _Run = tuple[Outcome, Sequence[Record]]
 
@@ -144,7 +144,7 @@ def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) 
     other, others = _run_plan(replace(request, backend=request.compare, captures=(), compare=""), ignore, "")
     comparison = None
     if other.status is not None:
-        from multicast_harness._internal.engine.runner.reseeding import compare_with_reseeding  # noqa: PLC0415  only needed for comparisons
+        from .reseeding import compare_with_reseeding  # noqa: PLC0415  only needed for comparisons
 
         leads = request.compare_leads
         comparison = compare_with_reseeding(request.plan, records, others, request.compare, model_leads=leads)
@@ -188,7 +188,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
                 began_s=began_s,
             )
             if options.hold and not backend.virtual:
-                from multicast_harness._internal.engine.runner.keep_running import of_run  # noqa: PLC0415  rarely needed
+                from .keep_running import of_run  # noqa: PLC0415  rarely needed
 
                 keep = of_run(request, watch.outcome_so_far)
                 options = replace(options, hold=request.hold or keep is not None, keep=keep)

@@ -16,20 +16,14 @@ from multicast_harness._internal.analysis.observations.model import (
 )
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge, overall
-from multicast_harness._internal.engine.runner import backends, plan_file
-from multicast_harness._internal.engine.runner.folder import (
-    PLAN,
-    RECORDS,
-    TEST_RESULT,
-    TESTS_FOLDER,
-    check_folder,
-)
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.recorder import impairments
-from multicast_harness._internal.engine.runner.sensitivity import with_stored_sensitivity
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from . import backends, plan_file
+from .folder import PLAN, RECORDS, TEST_RESULT, TESTS_FOLDER, check_folder
+from .outcome import Outcome
+from .recorder import impairments
+from .sensitivity import with_stored_sensitivity
 
 _COMPLETE = "complete"
 _BROKEN = "broken"

@@ -26,13 +26,6 @@ from pathlib import Path
 from typing import NoReturn
 
 from multicast_harness._internal import streams
-from multicast_harness._internal.engine.child_process import fork
-from multicast_harness._internal.engine.common.base import Backend
-from multicast_harness._internal.engine.runner.detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported
-from multicast_harness._internal.engine.runner.events import Event, Finished, Listener, Progress
-from multicast_harness._internal.engine.runner.folder import RunFolder
-from multicast_harness._internal.engine.runner.recorder import LabAborted
-from multicast_harness._internal.engine.runner.session import RunRequest, execute_run
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.platform import require_linux
 from multicast_harness._internal.net.sockets.system_calls import (
@@ -43,6 +36,13 @@ from multicast_harness._internal.net.sockets.system_calls import (
 )
 from multicast_harness._internal.net.sockets.termination_signals import TERMINATION_SIGNALS, signals_blocked
 from multicast_harness._internal.plan.types.model import Plan
+from ..child_process import fork
+from ..common.base import Backend
+from .detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported
+from .events import Event, Finished, Listener, Progress
+from .folder import RunFolder
+from .recorder import LabAborted
+from .session import RunRequest, execute_run
 
 PIDFD_HINT = "use Linux 5.4 or newer; in a container, also use a seccomp profile that allows pidfd_open"
 _HEADER = struct.Struct("!I")

@@ -12,14 +12,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.engine.common.base import Emit, Options
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.platform import cores
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Emit, Options
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.engine.common.programs import LabConnection
-    from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel
+    from ..common.programs import LabConnection
+    from .guest_kernel import GuestKernel
 
 _machines: dict[Path, list[GuestKernel]] = {}
 """The guest kernels that this process has started, keyed by the path of the kernel executable.
@@ -55,7 +55,7 @@ class VirtualBackend:
     @property
     def kernel(self) -> str:
         """The release of the kernel in which labs run."""
-        from multicast_harness._internal.engine.kernels.cache import release  # noqa: PLC0415
+        from ..kernels.cache import release  # noqa: PLC0415
 
         return release(self._found())
 
@@ -64,7 +64,7 @@ class VirtualBackend:
 
         Timer limits are checked against the unscaled timers, regardless of the plan's speed.
         """
-        from multicast_harness._internal.engine.netns.network.limits import refusals  # noqa: PLC0415
+        from ..netns.network.limits import refusals  # noqa: PLC0415
 
         return refusals(replace(plan, speed=1.0), virtual_time=True)
 
@@ -74,7 +74,7 @@ class VirtualBackend:
 
     def check_tools(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if a firewall, switch or tool needs a missing program."""
-        from multicast_harness._internal.engine.netns import NetnsBackend  # noqa: PLC0415
+        from ..netns import NetnsBackend  # noqa: PLC0415
 
         NetnsBackend().check_programs(plan)
 
@@ -83,7 +83,7 @@ class VirtualBackend:
 
         At most one kernel is started per CPU core.
         """
-        from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel  # noqa: PLC0415
+        from .guest_kernel import GuestKernel  # noqa: PLC0415
 
         kernel = self._found()
         started = _machines.setdefault(kernel, [])
@@ -113,22 +113,22 @@ class VirtualBackend:
                 "run the scenario again",
             )
         if keep.wanted():
-            from multicast_harness._internal.engine.virtual.persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
+            from .persistent_labs import hold, limit_speed  # noqa: PLC0415  rarely needed
 
             hold(self._found(), limit_speed(plan, keep), keep, emit, options)
 
     def connect(self, plan: Plan, options: Options, emit: Emit) -> LabConnection:
         """Start a lab that a test controls, in a kernel that this process reuses for later tests."""
-        from multicast_harness._internal.engine.virtual.connection import GuestConnection  # noqa: PLC0415
+        from .connection import GuestConnection  # noqa: PLC0415
 
         return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        from multicast_harness._internal.engine.netns.hosts.host_state import tool_users  # noqa: PLC0415
-        from multicast_harness._internal.engine.virtual import memory  # noqa: PLC0415
-        from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel, run  # noqa: PLC0415
         from multicast_harness._internal.plan.workloads.real_programs import installed_clusters  # noqa: PLC0415
         from multicast_harness._internal.site.ovs_commands import VSCTL  # noqa: PLC0415
+        from ..netns.hosts.host_state import tool_users  # noqa: PLC0415
+        from . import memory  # noqa: PLC0415
+        from .guest_kernel import GuestKernel, run  # noqa: PLC0415
 
         kernel = self._found()
         memory_mb = memory.required_mb(sum(len(cluster.hosts) for cluster in installed_clusters(plan)))
@@ -143,6 +143,6 @@ class VirtualBackend:
                 run((machine,), plan, options, emit)
 
     def _found(self) -> Path:
-        from multicast_harness._internal.engine.kernels.cache import find  # noqa: PLC0415
+        from ..kernels.cache import find  # noqa: PLC0415
 
         return find(self._kernel)

@@ -6,12 +6,12 @@ import os
 from contextlib import ExitStack
 from pathlib import Path
 
-from multicast_harness._internal.engine.common.base import Emit, Options
-from multicast_harness._internal.engine.common.programs import Finish, Reply, Request
-from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel
-from multicast_harness._internal.engine.virtual.mailbox import Mailbox
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Emit, Options
+from ..common.programs import Finish, Reply, Request
+from .guest_kernel import GuestKernel
+from .mailbox import Mailbox
 
 _idle: dict[Path, list[GuestKernel]] = {}
 """The guest kernels that earlier tests have left in a clean state, keyed by the kernel executable."""

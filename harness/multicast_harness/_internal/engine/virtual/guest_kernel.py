@@ -25,15 +25,15 @@ from typing import TypeVar
 
 import multicast_harness
 from multicast_harness._internal.analysis.observations.record import Reader
-from multicast_harness._internal.engine.common.base import Emit, Options
-from multicast_harness._internal.engine.common.guest import WITHOUT_OVS_DATAPATH
-from multicast_harness._internal.engine.virtual import memory
-from multicast_harness._internal.engine.virtual.cpu_affinity import pinned_to_one_cpu
-from multicast_harness._internal.engine.virtual.job import Job
-from multicast_harness._internal.engine.virtual.watchdog import KERNEL_ENVIRONMENT, Watchdog
 from multicast_harness._internal.errors import HostError, LabError, WriteError
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Emit, Options
+from ..common.guest import WITHOUT_OVS_DATAPATH
+from . import memory
+from .cpu_affinity import pinned_to_one_cpu
+from .job import Job
+from .watchdog import KERNEL_ENVIRONMENT, Watchdog
 
 _Result = TypeVar("_Result")
 _FIRST_POLL_INTERVAL_S = 0.0005

@@ -7,11 +7,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from itertools import count
 
-from multicast_harness._internal.engine.common.base import Options
-from multicast_harness._internal.engine.netns.fencing import devices  # noqa: F401  loaded once for all labs
-from multicast_harness._internal.engine.netns.persistent import lockstep  # noqa: F401  loaded once for all labs
-from multicast_harness._internal.engine.virtual.job import Job
-from multicast_harness._internal.engine.virtual.mailbox import GuestController, Mailbox
+from ..common.base import Options
+from ..netns.fencing import devices  # noqa: F401  loaded once for all labs
+from ..netns.persistent import lockstep  # noqa: F401  loaded once for all labs
+from .job import Job
+from .mailbox import GuestController, Mailbox
 
 
 def prepare(job: Job, options: Options, flush: Callable[[], None]) -> Options:

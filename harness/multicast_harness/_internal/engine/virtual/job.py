@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
 
-from multicast_harness._internal.engine.common.base import Options
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Options
 
 _RESULT_BYTES = 65536
 """The disk space, in bytes, reserved for a job's result.

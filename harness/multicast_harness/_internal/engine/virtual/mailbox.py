@@ -14,7 +14,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.engine.common.programs import Reply, Request
+from ..common.programs import Reply, Request
 
 if TYPE_CHECKING:
     from multicast_harness._internal.net.sockets.loop import Loop

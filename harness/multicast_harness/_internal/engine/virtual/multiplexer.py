@@ -21,8 +21,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum
 
-from multicast_harness._internal.engine.control.frames import ready
 from multicast_harness._internal.errors import LabError
+from ..control.frames import ready
 
 _HEADER = struct.Struct("!IBI")
 _NUMBER = struct.Struct("!I")

@@ -15,13 +15,13 @@ from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Phase
-from multicast_harness._internal.engine.common.base import Emit, Options, PersistentLabSettings
-from multicast_harness._internal.engine.control import addresses
-from multicast_harness._internal.engine.netns.network.limits import refusals
-from multicast_harness._internal.engine.virtual.guest_kernel import GuestKernel
-from multicast_harness._internal.engine.virtual.multiplexer import Multiplexer
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.plan.types.model import Plan
+from ..common.base import Emit, Options, PersistentLabSettings
+from ..control import addresses
+from ..netns.network.limits import refusals
+from .guest_kernel import GuestKernel
+from .multiplexer import Multiplexer
 
 _NICE = -10
 """The nice value of a guest kernel that hosts a persistent lab.

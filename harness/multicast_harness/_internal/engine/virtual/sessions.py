@@ -21,17 +21,9 @@ from contextlib import closing, suppress
 from typing import NoReturn
 
 from multicast_harness._internal import streams
-from multicast_harness._internal.engine.control import addresses, local_exec, messages
-from multicast_harness._internal.engine.control.frames import (
-    CHUNK,
-    ExecRequest,
-    Frames,
-    Kind,
-    Signals,
-    Size,
-    ready,
-)
 from multicast_harness._internal.errors import HarnessError
+from ..control import addresses, local_exec, messages
+from ..control.frames import CHUNK, ExecRequest, Frames, Kind, Signals, Size, ready
 
 _RESPONSE_TIMEOUT_S = 20.0
 _STDIN, _STDOUT, _STDERR = range(3)

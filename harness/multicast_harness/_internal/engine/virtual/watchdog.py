@@ -15,16 +15,8 @@ from collections import Counter
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.engine.common.programs import (
-    PROGRAM_VARIABLE,
-    STALL_VARIABLE,
-    TimeStalledError,
-)
-from multicast_harness._internal.engine.kernels.polling_patches import (
-    HOST_NAME_SIZE,
-    PROCESS_NAME_SIZE,
-    RUNNING_VARIABLE,
-)
+from ..common.programs import PROGRAM_VARIABLE, STALL_VARIABLE, TimeStalledError
+from ..kernels.polling_patches import HOST_NAME_SIZE, PROCESS_NAME_SIZE, RUNNING_VARIABLE
 
 KERNEL_ENVIRONMENT = {RUNNING_VARIABLE: " " * (PROCESS_NAME_SIZE + HOST_NAME_SIZE)}
 """The variable that reserves the space in which a guest kernel publishes its running process."""

@@ -4,9 +4,9 @@
 kind of bundle. Nothing is extracted to disk.
 """
 
-from multicast_harness._internal.ingest.bundles.assembly import open_inputs
-from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.bundles.listing import STDIN
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member, MemberKind, Snapshot, Unread
+from .assembly import open_inputs
+from .limits import InputFileError
+from .listing import STDIN
+from .model import Inputs, Member, MemberKind, Snapshot, Unread
 
 __all__ = ["STDIN", "InputFileError", "Inputs", "Member", "MemberKind", "Snapshot", "Unread", "open_inputs"]

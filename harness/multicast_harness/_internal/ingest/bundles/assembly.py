@@ -12,22 +12,14 @@ from functools import cache
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.bundles import (
-    backups,
-    collected,
-    content,
-    limits,
-    pvereport,
-    sosreport,
-    trees,
-)
-from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.bundles.listing import Listing
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member, MemberKind, Snapshot, Unread
-from multicast_harness._internal.ingest.bundles.names import has_archive_suffix, join, splits
-from multicast_harness._internal.ingest.bundles.proxmox_firewall import check_firewall_files
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
 from multicast_harness._internal.scenario.source.decoding import decode
+from ..outputs.base.log_lines import is_log_line
+from . import backups, collected, content, limits, pvereport, sosreport, trees
+from .limits import InputFileError
+from .listing import Listing
+from .model import Inputs, Member, MemberKind, Snapshot, Unread
+from .names import has_archive_suffix, join, splits
+from .proxmox_firewall import check_firewall_files
 
 _MAX_SELECTED = 20
 """Above this number, the files named from one sosreport are treated as a listing instead of a selection."""
@@ -200,8 +192,8 @@ def _is_log_or_output(member: Member) -> bool:
     if member.kind is not MemberKind.OTHER:
         return member.kind is not MemberKind.CONFIGURATION
     # The parsers are slow to import, and are needed here only for very large files.
-    from multicast_harness._internal.ingest.configs.read import detect_platform  # noqa: PLC0415
-    from multicast_harness._internal.ingest.outputs.read import read  # noqa: PLC0415
+    from ..configs.read import detect_platform  # noqa: PLC0415
+    from ..outputs.read import read  # noqa: PLC0415
 
     with member.open() as stream:
         sample = decode(stream.read(_SAMPLE_BYTES), "replace")

@@ -12,9 +12,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member, MemberKind, Unread
-from multicast_harness._internal.ingest.bundles.names import host_name, join, splits
 from multicast_harness._internal.text import abbreviate
+from .model import Inputs, Member, MemberKind, Unread
+from .names import host_name, join, splits
 
 _INVENTORY = "router.db"
 _ENTRY = re.compile(r"(?P<name>\w[\w.-]{0,252})(?P<sign>[;:])(?P<fields>.*)", re.ASCII)

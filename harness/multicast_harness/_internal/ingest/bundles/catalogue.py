@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.bundles.model import MemberKind
+from .model import MemberKind
 
 _DEBRIS = re.compile(
     r"\._.*|__MACOSX|\.DS_Store|Thumbs\.db|desktop\.ini|\.(?:git|hg|svn|harness|cvsignore)|CVS"

@@ -7,19 +7,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.collect.commands import LISTINGS
-from multicast_harness._internal.ingest.bundles.catalogue import file_kind
-from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.bundles.model import (
-    Inputs,
-    Member,
-    MemberKind,
-    Snapshot,
-    Unread,
-    parse_iso_time,
-)
-from multicast_harness._internal.ingest.bundles.names import host_name
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.terminal import escape_name
+from .catalogue import file_kind
+from .limits import InputFileError
+from .model import Inputs, Member, MemberKind, Snapshot, Unread, parse_iso_time
+from .names import host_name
 
 FORMAT = "mcast-collect"
 MANIFEST = "manifest.json"

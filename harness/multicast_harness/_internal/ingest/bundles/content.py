@@ -16,8 +16,8 @@ from functools import partial
 from pathlib import Path
 from typing import IO, cast
 
-from multicast_harness._internal.ingest.bundles import limits
-from multicast_harness._internal.ingest.bundles.limits import InputFileError, LimitError, format_size
+from . import limits
+from .limits import InputFileError, LimitError, format_size
 
 Opener = Callable[[], AbstractContextManager[IO[bytes]]]
 """A function that opens a file for reading from its start."""

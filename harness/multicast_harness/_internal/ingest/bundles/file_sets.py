@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, fields, replace
 from fnmatch import fnmatchcase
 
-from multicast_harness._internal.ingest.bundles.model import Member
+from .model import Member
 
 NETWORK_FILES = "network configuration"
 INCLUDE = re.compile(r"[ \t]*source(?P<directory>-directory)?[ \t]+(?P<pattern>\S+)")

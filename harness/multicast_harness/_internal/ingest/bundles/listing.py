@@ -15,12 +15,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import IO, Self
 
-from multicast_harness._internal.ingest.bundles import content, limits, sosreport
-from multicast_harness._internal.ingest.bundles.catalogue import is_debris, is_log_name, is_secret
-from multicast_harness._internal.ingest.bundles.limits import InputFileError, LimitError, format_size
-from multicast_harness._internal.ingest.bundles.model import Member, MemberKind, Unread
-from multicast_harness._internal.ingest.bundles.names import base_name, has_archive_suffix, join, splits
 from multicast_harness._internal.terminal import escape_name
+from . import content, limits, sosreport
+from .catalogue import is_debris, is_log_name, is_secret
+from .limits import InputFileError, LimitError, format_size
+from .model import Member, MemberKind, Unread
+from .names import base_name, has_archive_suffix, join, splits
 
 STDIN = "-"
 _ZIP = (b"PK\x03\x04", b"PK\x05\x06")

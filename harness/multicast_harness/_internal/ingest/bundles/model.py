@@ -11,13 +11,9 @@ from enum import StrEnum
 from typing import BinaryIO, cast
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles.content import CHUNK_BYTES, Opener, from_bytes, reading
-from multicast_harness._internal.ingest.bundles.limits import (
-    MAX_CONFIGURATION_BYTES,
-    InputFileError,
-    format_size,
-)
 from multicast_harness._internal.scenario.source.decoding import decode, detect_encoding
+from .content import CHUNK_BYTES, Opener, from_bytes, reading
+from .limits import MAX_CONFIGURATION_BYTES, InputFileError, format_size
 
 _MAX_LINE_LENGTH = 1 << 20
 

@@ -12,13 +12,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Snapshot, Unread
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
-    FirewallFile,
-    Scope,
-    parse_firewall_file,
-)
 from multicast_harness._internal.secrets import redact
+from ..configs.linux.proxmox.files import FirewallFile, Scope, parse_firewall_file
+from .model import Inputs, Member, Snapshot, Unread
 
 _FILE = re.compile(
     r"/etc/(?:pve/.*\.fw|firewalld/.+|iptables/rules\.v[46]|sysconfig/ip6?tables|(?:sysconfig/)?nftables\.conf"

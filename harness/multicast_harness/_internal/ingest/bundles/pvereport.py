@@ -17,12 +17,12 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from email.utils import parsedate_to_datetime
 
-from multicast_harness._internal.ingest.bundles.catalogue import command_kind, file_kind, has_network_settings
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Snapshot, Unread, unread_item
-from multicast_harness._internal.ingest.bundles.names import host_name
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
-from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import without_padding
+from ..outputs.base.log_lines import is_log_line
+from ..outputs.base.terminal_cleanup import displayed_lines
+from ..outputs.firewall.iptables_listing import without_padding
+from .catalogue import command_kind, file_kind, has_network_settings
+from .model import Inputs, Member, Snapshot, Unread, unread_item
+from .names import host_name
 
 FORMAT = "pvereport"
 _START = re.compile(

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member
+from .model import Inputs, Member
 
 PROXMOX_FILE = re.compile(
     r"(?:/nodes/(?P<node>[^/]+)/)?(?P<kind>(?:cluster|host)\.fw|(?:zones|vnets)\.cfg)$"

@@ -15,17 +15,9 @@ from dataclasses import replace
 from datetime import datetime
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles.catalogue import command_kind, file_kind, has_network_settings
-from multicast_harness._internal.ingest.bundles.model import (
-    Inputs,
-    Member,
-    MemberKind,
-    Snapshot,
-    Unread,
-    parse_iso_time,
-    unread_item,
-)
-from multicast_harness._internal.ingest.bundles.names import base_name, host_name
+from .catalogue import command_kind, file_kind, has_network_settings
+from .model import Inputs, Member, MemberKind, Snapshot, Unread, parse_iso_time, unread_item
+from .names import base_name, host_name
 
 FORMAT = "sosreport"
 MARKER = "sos_commands"

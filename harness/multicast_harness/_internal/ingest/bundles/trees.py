@@ -8,10 +8,10 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.bundles.catalogue import file_kind
-from multicast_harness._internal.ingest.bundles.file_sets import join_network_files
-from multicast_harness._internal.ingest.bundles.model import Inputs, Member
-from multicast_harness._internal.ingest.bundles.names import base_name, host_name, splits
+from .catalogue import file_kind
+from .file_sets import join_network_files
+from .model import Inputs, Member
+from .names import base_name, host_name, splits
 
 _HOSTNAME = "etc/hostname"
 _INTERFACE_FILE = re.compile(r"ifcfg-[\w@-]+(?:[.:]\d+)?|[\w.@+-]+\.(?:network|netdev|nmconnection)")

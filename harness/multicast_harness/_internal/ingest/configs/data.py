@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import asdict, fields
 
-from multicast_harness._internal.ingest.configs.base.ports import format_port_list
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program, Ring
 from multicast_harness._internal.site.devices import (
     Bridge,
@@ -22,6 +21,7 @@ from multicast_harness._internal.site.devices import (
 from multicast_harness._internal.site.port_flags import enabled_flags
 from multicast_harness._internal.site.tree_settings import TreeSettings
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from .base.ports import format_port_list
 
 _DATA = dict[str, object]
 _NAMED = frozenset({"name", "number", "is_derived"})

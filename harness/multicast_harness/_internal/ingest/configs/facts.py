@@ -24,22 +24,22 @@ from multicast_harness._internal.facts.gaps import (
 )
 from multicast_harness._internal.facts.ports import PortTable
 from multicast_harness._internal.facts.switch_state import LastConfigured
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Selector
-from multicast_harness._internal.ingest.configs.base.line_scope import line_scope
-from multicast_harness._internal.ingest.configs.base.setting_effects.filters import RATE_LIMIT
-from multicast_harness._internal.ingest.configs.host_facts import cluster_facts, host_facts
-from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
-from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_FILES, INCLUDES_STOCK_FOLDER
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
-from multicast_harness._internal.ingest.outputs.base.symptoms import NOT_UNDERSTOOD, is_prose
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
-from multicast_harness._internal.ingest.outputs.switching.switch_time import parse_change_time
 from multicast_harness._internal.secrets import redact_lines
 from multicast_harness._internal.site.devices import Device, State, Value
 from multicast_harness._internal.site.switchports import switchports
+from ..outputs.base.log_lines import is_log_line
+from ..outputs.base.parsed_output import ParsedOutput, Section
+from ..outputs.base.symptoms import NOT_UNDERSTOOD, is_prose
+from ..outputs.base.text import Line, parse_prompt
+from ..outputs.switching.switch_time import parse_change_time
+from .base.line_coverage import LineStatus
+from .base.line_rules import Selector
+from .base.line_scope import line_scope
+from .base.setting_effects.filters import RATE_LIMIT
+from .host_facts import cluster_facts, host_facts
+from .linux.decisions import UNKNOWN_ZONE
+from .linux.ifupdown import INCLUDES_FILES, INCLUDES_STOCK_FOLDER
+from .read import Configuration
 
 MIN_USED_LINES = 3
 """The minimum number of lines that a parser must use for the input to count as a configuration.

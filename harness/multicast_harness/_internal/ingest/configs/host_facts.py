@@ -27,10 +27,6 @@ from multicast_harness._internal.facts.traffic import (
     ConfiguredNode,
     RejectedSetting,
 )
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
-from multicast_harness._internal.ingest.configs.linux.links import OVS, PEER_PORT
-from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.corosync_keys import ONLY_KNET
 from multicast_harness._internal.site.devices import (
@@ -41,6 +37,10 @@ from multicast_harness._internal.site.devices import (
     State,
 )
 from multicast_harness._internal.site.vlan_ranges import vlans
+from .base.line_coverage import LineStatus
+from .linux.bridge_settings import parse_unsigned
+from .linux.links import OVS, PEER_PORT
+from .read import Configuration
 
 _NETWORK_MANAGER = frozenset({"networkmanager", "nmcli", "ifcfg"})
 _WORD = re.compile(r"[\w.:@-]+")

@@ -12,24 +12,18 @@ from dataclasses import replace
 
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.facts import (
-    JUNOS_FRAGMENT,
-    MIN_USED_LINES,
-    merge_configurations,
-    spanned_line_numbers,
-    used_lines,
-)
-from multicast_harness._internal.ingest.configs.linux.file_splitting import split_host_files
-from multicast_harness._internal.ingest.configs.read import Configuration, detect_platform, read_all
-from multicast_harness._internal.ingest.configs.unsupported import OPENWRT, UCI_SECTION
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
-from multicast_harness._internal.ingest.outputs.base.output_format import Block
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.ingest.outputs.base.symptoms import is_prose
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
 from multicast_harness._internal.site.devices import State
+from ..outputs.base.log_lines import is_log_line
+from ..outputs.base.output_format import Block
+from ..outputs.base.parsed_output import ParsedOutput
+from ..outputs.base.symptoms import is_prose
+from ..outputs.base.text import Line, parse_prompt
+from .base.line_coverage import LineCoverage
+from .base.platform import Platform
+from .facts import JUNOS_FRAGMENT, MIN_USED_LINES, merge_configurations, spanned_line_numbers, used_lines
+from .linux.file_splitting import split_host_files
+from .read import Configuration, detect_platform, read_all
+from .unsupported import OPENWRT, UCI_SECTION
 
 _SWITCH_SETTING = re.compile(
     r"^[ \t]*(?:interface|vlan|set|hostname|sysname)\s+\S|^[ \t]*\w+\s*\{\s*$|^/interface ", re.MULTILINE

@@ -11,15 +11,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
-from multicast_harness._internal.ingest.configs.base.classify import classify
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.base.platform import (
-    CONCLUSIVE_WEIGHT,
-    Platform,
-    without_numbers,
-)
-from multicast_harness._internal.ingest.configs.linux import hosts
-from multicast_harness._internal.ingest.configs.switches import (
+from multicast_harness._internal.site.devices import Device
+from ..outputs.base.text import Line, numbered_lines, parse_prompt
+from .base.classify import classify
+from .base.line_coverage import LineCoverage, LineStatus
+from .base.platform import CONCLUSIVE_WEIGHT, Platform, without_numbers
+from .linux import hosts
+from .switches import (
     aos_cx,
     cisco,
     cisco_sg,
@@ -32,12 +30,10 @@ from multicast_harness._internal.ingest.configs.switches import (
     procurve,
     routeros,
 )
-from multicast_harness._internal.ingest.configs.switches.port_model import complete_port_model
-from multicast_harness._internal.ingest.configs.syntax.continuation_lines import skip_wrapped_keys
-from multicast_harness._internal.ingest.configs.unmodelled import report_unmodelled
-from multicast_harness._internal.ingest.configs.unsupported import unsupported_switch
-from multicast_harness._internal.ingest.outputs.base.text import Line, numbered_lines, parse_prompt
-from multicast_harness._internal.site.devices import Device
+from .switches.port_model import complete_port_model
+from .syntax.continuation_lines import skip_wrapped_keys
+from .unmodelled import report_unmodelled
+from .unsupported import unsupported_switch
 
 PLATFORMS: tuple[Platform, ...] = (
     *cisco.PLATFORMS,

@@ -12,14 +12,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_coverage import (
-    Clause,
-    LineCoverage,
-    LineStatus,
-    topic_of_keyword,
-)
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.site.devices import Device, Groups, Settings, State
+from .base.line_coverage import Clause, LineCoverage, LineStatus, topic_of_keyword
+from .base.line_rules import Impact
 
 _FREE_TEXT = re.compile(r"(?:^| )(?:description|name|port-name|comment|hostname|sysname)[ =].*")
 CONSUMED = {

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from functools import cache
 
-from multicast_harness._internal.ingest.configs.base.platform import Mark
+from .base.platform import Mark
 
 UCI_SECTION = re.compile(
     r"^config (?:interface|device|bridge-vlan|switch(?:_vlan)?|globals|defaults|zone|rule)(?: \S+)?[ \t\r]*\n"

@@ -10,10 +10,10 @@ from itertools import chain
 from pathlib import Path
 
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_in_subnet
-from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.site.devices import Device
+from ..configs.read import Configuration
+from .hosts.uplinks import is_in_subnet
+from .model import DraftNode
 
 _DEFAULT_PREFIX = 24
 _RESERVED_ADDRESSES = 3

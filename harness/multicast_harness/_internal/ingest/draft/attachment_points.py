@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, fields, replace
 
-from multicast_harness._internal.ingest.draft.bonds import BOND_LACP, kernel_mode
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
 from multicast_harness._internal.site.cabling import Cabling, Candidate
 from multicast_harness._internal.site.port_selection import PortRequest
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, vlan_of_host
+from .bonds import BOND_LACP, kernel_mode
+from .hosts.uplinks import Uplink
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

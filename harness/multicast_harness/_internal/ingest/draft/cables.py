@@ -8,11 +8,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.draft.bonds import BOND_LACP
-from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode
 from multicast_harness._internal.site.cabling import Cabling, SwitchLinkEnd
 from multicast_harness._internal.site.names import find_port
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans, untagged_vlan
+from .bonds import BOND_LACP
+from .model import DraftLink, DraftNode
 
 _PORT_IN_TEXT = re.compile(r"(?<![\w/.-])[A-Za-z-]*\d+(?:/\d+)+|(?<![\w/.-])[A-Za-z-]+\d+(?![\w/])")
 _End = tuple[str, str]

@@ -9,16 +9,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import (
-    Uplink,
-    ipv4_addresses,
-    is_in_subnet,
-    uplink_at,
-)
-from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.scenario.values import SHORTEST_PREFIX
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from ..configs.read import Configuration
+from .hosts.uplinks import Uplink, ipv4_addresses, is_in_subnet, uplink_at
+from .nodes import node_name
 
 QDEVICE_NIC = "qdevice"
 _DEFAULT_PREFIX = 24

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.neighbours import Neighbour
+from ..outputs.base.text import Line
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,21 +10,6 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft import mtus
-from multicast_harness._internal.ingest.draft.attachment_points import (
-    AttachmentPoint,
-    attachment_points,
-    port_request,
-)
-from multicast_harness._internal.ingest.draft.bonds import BOND_MODES, HASHING_MODES
-from multicast_harness._internal.ingest.draft.cluster_networks import ClusterNetwork
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.model import DraftCabling, DraftNode
-from multicast_harness._internal.ingest.draft.nodes import NodeIdentity, attach_nodes, node_name
-from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over
-from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
 from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.devices import STANDARD_MTU, Port
@@ -32,6 +17,17 @@ from multicast_harness._internal.site.names import join_names
 from multicast_harness._internal.site.port_index import untagged_vlan
 from multicast_harness._internal.site.port_selection import PortRequest
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..configs.linux.links import OVS
+from ..configs.read import Configuration
+from . import mtus
+from .attachment_points import AttachmentPoint, attachment_points, port_request
+from .bonds import BOND_MODES, HASHING_MODES
+from .cluster_networks import ClusterNetwork
+from .hosts.uplinks import Uplink
+from .model import DraftCabling, DraftNode
+from .nodes import NodeIdentity, attach_nodes, node_name
+from .reimport.earlier_cabling import carried_over
+from .vlan import vlan_by_address
 
 
 @dataclass(slots=True, kw_only=True)

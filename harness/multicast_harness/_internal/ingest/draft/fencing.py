@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from ..configs.read import Configuration
 
 _OTHER_NETWORK_TOOLS = frozenset({"netplan", "systemd-networkd", "networkmanager", "nmcli", "ifcfg"})
 

@@ -10,24 +10,20 @@ from ipaddress import IPv4Network
 from itertools import islice
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.attachment_points import (
-    AttachmentPoint,
-    interface_names,
-    vlan_mismatch_warning,
-)
-from multicast_harness._internal.ingest.draft.bonds import bond
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.progress import DraftProgress
-from multicast_harness._internal.ingest.draft.vlan import VlanChoice
-from multicast_harness._internal.ingest.site_network.queriers import trunks_to_possible_queriers
 from multicast_harness._internal.site.descriptions import BULK_TRAFFIC, INTERFACE, Certainty
 from multicast_harness._internal.site.names import match_device_name, mentions
 from multicast_harness._internal.site.neighbours import Neighbour, unclaimed_sources
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..configs.base.line_coverage import LineStatus
+from ..configs.linux.running_state import RUNNING_STATE
+from ..configs.read import Configuration
+from ..site_network.queriers import trunks_to_possible_queriers
+from .attachment_points import AttachmentPoint, interface_names, vlan_mismatch_warning
+from .bonds import bond
+from .hosts.uplinks import is_host
+from .model import DraftNode
+from .progress import DraftProgress
+from .vlan import VlanChoice
 
 
 def guesses(site: DraftProgress, choice: VlanChoice, neighbours: Sequence[Neighbour]) -> Iterator[Assumption]:

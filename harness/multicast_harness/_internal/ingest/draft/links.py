@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.draft.model import DraftLink
-from multicast_harness._internal.ingest.draft.mtus import link_mtus
 from multicast_harness._internal.site.cabling import Cabling, SwitchLinkEnd
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.port_vlans import carries
+from .model import DraftLink
+from .mtus import link_mtus
 
 
 def outline_links(cabling: Cabling, vlan: int | None) -> Iterator[DraftLink]:

@@ -16,15 +16,15 @@ from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.progress import named_switches
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value
 from multicast_harness._internal.site.devices import Device
+from ..configs.read import Configuration
+from .model import Draft
+from .progress import named_switches
+from .switches.settings import vlan_settings
 
 _STATES = {
     "snooping": AssumptionCode.SNOOPING_STATE,

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.draft.attachment_points import AttachmentPoint
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
+from .attachment_points import AttachmentPoint
+from .hosts.uplinks import Uplink
+from .model import DraftNode
 
 
 def with_mtus(

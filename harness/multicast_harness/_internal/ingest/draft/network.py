@@ -19,52 +19,34 @@ from multicast_harness._internal.assumptions import (
     AssumptionKind,
     AssumptionTopic,
 )
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft import mtus
-from multicast_harness._internal.ingest.draft.addresses import subnet_of, switch_addresses, with_addresses
-from multicast_harness._internal.ingest.draft.attachment_points import (
-    AttachmentPoint,
-    attachment_points,
-    on_uplink,
-)
-from multicast_harness._internal.ingest.draft.bonds import ignored_option_remarks
-from multicast_harness._internal.ingest.draft.cables import SwitchCables, match_unknown_lags, mlag_peers
-from multicast_harness._internal.ingest.draft.cluster_networks import cluster_networks
-from multicast_harness._internal.ingest.draft.evidence import Evidence
-from multicast_harness._internal.ingest.draft.extra_interfaces import PlacedNetwork, PortAssigner
-from multicast_harness._internal.ingest.draft.fencing import guess_fencing
-from multicast_harness._internal.ingest.draft.firewall.node_rules import (
-    bridge_filter_rules,
-    firewall_assumptions,
-    with_firewalls,
-)
-from multicast_harness._internal.ingest.draft.guesses import guesses
-from multicast_harness._internal.ingest.draft.hosts.assumptions import host_assumptions
-from multicast_harness._internal.ingest.draft.hosts.bridges import attach_to_bridge
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.running_state import with_running_state
-from multicast_harness._internal.ingest.draft.hosts.uplinks import (
-    ipv6_uplink,
-    is_host,
-    uplink,
-    with_unique_names,
-)
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import (
-    HostBridge,
-    host_bridge,
-    is_transparent,
-    sibling_bridges,
-)
-from multicast_harness._internal.ingest.draft.links import outline_links, trunk_remarks
-from multicast_harness._internal.ingest.draft.model import (
-    Draft,
-    DraftCabling,
-    DraftLink,
-    DraftNode,
-    DraftSwitch,
-    ScenarioValue,
-)
-from multicast_harness._internal.ingest.draft.nodes import (
+from multicast_harness._internal.site.cabling import Cabling
+from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.site.neighbours import discover_links, unattributed_table_remarks
+from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from ..configs.read import Configuration
+from . import mtus
+from .addresses import subnet_of, switch_addresses, with_addresses
+from .attachment_points import AttachmentPoint, attachment_points, on_uplink
+from .bonds import ignored_option_remarks
+from .cables import SwitchCables, match_unknown_lags, mlag_peers
+from .cluster_networks import cluster_networks
+from .evidence import Evidence
+from .extra_interfaces import PlacedNetwork, PortAssigner
+from .fencing import guess_fencing
+from .firewall.node_rules import bridge_filter_rules, firewall_assumptions, with_firewalls
+from .guesses import guesses
+from .hosts.assumptions import host_assumptions
+from .hosts.bridges import attach_to_bridge
+from .hosts.path import HostPath
+from .hosts.running_state import with_running_state
+from .hosts.uplinks import ipv6_uplink, is_host, uplink, with_unique_names
+from .hosts.vlan_bridges import HostBridge, host_bridge, is_transparent, sibling_bridges
+from .links import outline_links, trunk_remarks
+from .model import Draft, DraftCabling, DraftLink, DraftNode, DraftSwitch, ScenarioValue
+from .nodes import (
     NodeIdentity,
     address_of,
     attach_nodes,
@@ -74,32 +56,19 @@ from multicast_harness._internal.ingest.draft.nodes import (
     named_nodes,
     node_name,
 )
-from multicast_harness._internal.ingest.draft.other_networks import OtherNetworks
-from multicast_harness._internal.ingest.draft.packet_sizes import with_infiniband_limit, with_largest_packets
-from multicast_harness._internal.ingest.draft.progress import DraftProgress, named_switches
-from multicast_harness._internal.ingest.draft.querier_hosts import find_querier_bridges
-from multicast_harness._internal.ingest.draft.quorum_server import place_server
-from multicast_harness._internal.ingest.draft.reimport.earlier_cabling import carried_over, node_cables
-from multicast_harness._internal.ingest.draft.switches.assumptions import switch_assumptions
-from multicast_harness._internal.ingest.draft.switches.connected import ConnectedSwitches
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.draft.switches.spanning_tree import LOOP_REASON, TreeTranscriber
-from multicast_harness._internal.ingest.draft.switches.static_ports import Neighbours, neighbours
-from multicast_harness._internal.ingest.draft.vlan import VlanChoice, choose_vlan, vlan_by_address
-from multicast_harness._internal.ingest.draft.vlan_selection import (
-    MAX_UNGROUPED,
-    bridged_vlans,
-    configured_vlans,
-    group_remarks,
-    joined_vlans,
-)
-from multicast_harness._internal.site.cabling import Cabling
-from multicast_harness._internal.site.cluster import ClusterConfig
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.neighbours import discover_links, unattributed_table_remarks
-from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
-from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from .other_networks import OtherNetworks
+from .packet_sizes import with_infiniband_limit, with_largest_packets
+from .progress import DraftProgress, named_switches
+from .querier_hosts import find_querier_bridges
+from .quorum_server import place_server
+from .reimport.earlier_cabling import carried_over, node_cables
+from .switches.assumptions import switch_assumptions
+from .switches.connected import ConnectedSwitches
+from .switches.settings import vlan_settings
+from .switches.spanning_tree import LOOP_REASON, TreeTranscriber
+from .switches.static_ports import Neighbours, neighbours
+from .vlan import VlanChoice, choose_vlan, vlan_by_address
+from .vlan_selection import MAX_UNGROUPED, bridged_vlans, configured_vlans, group_remarks, joined_vlans
 
 _ONLY_SWITCH = "sw1"
 _NOT_GIVEN = "placeholder, because no switch configuration was given; run mcast profiles to list platforms"

@@ -12,18 +12,6 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.attachment_points import (
-    AttachmentPoint,
-    missing_vlan_remark,
-    port_request,
-    vlan_mismatch_warning,
-    with_tags,
-)
-from multicast_harness._internal.ingest.draft.bonds import HASHING_MODES, bond, is_bond_port
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, is_in_subnet, possible_host_names
-from multicast_harness._internal.ingest.draft.model import DraftNode, ScenarioValue
-from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.descriptions import INTERFACE, SPARE, is_controller
@@ -33,6 +21,18 @@ from multicast_harness._internal.site.neighbours import DiscoveredLinks
 from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
 from multicast_harness._internal.site.port_selection import select_ports
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, access_ports
+from ..configs.read import Configuration
+from ..site_network.hosts import Host
+from .attachment_points import (
+    AttachmentPoint,
+    missing_vlan_remark,
+    port_request,
+    vlan_mismatch_warning,
+    with_tags,
+)
+from .bonds import HASHING_MODES, bond, is_bond_port
+from .hosts.uplinks import Uplink, is_in_subnet, possible_host_names
+from .model import DraftNode, ScenarioValue
 
 _IPV4 = re.compile(r"\d+(?:\.\d+){3}")
 _GUESSED_NODES = 3

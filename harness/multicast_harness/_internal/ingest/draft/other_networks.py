@@ -6,18 +6,18 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.extra_interfaces import PlacedNetwork
-from multicast_harness._internal.ingest.draft.firewall.node_rules import with_interface
-from multicast_harness._internal.ingest.draft.guesses import node_guesses
-from multicast_harness._internal.ingest.draft.hosts.assumptions import host_assumptions
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
-from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode
-from multicast_harness._internal.ingest.draft.progress import DraftProgress, quote
-from multicast_harness._internal.ingest.draft.quorum_server import PlacedServer
 from multicast_harness._internal.site.names import join_names, mentions
+from ..configs.read import Configuration
+from .extra_interfaces import PlacedNetwork
+from .firewall.node_rules import with_interface
+from .guesses import node_guesses
+from .hosts.assumptions import host_assumptions
+from .hosts.path import HostPath
+from .hosts.uplinks import Uplink
+from .hosts.vlan_bridges import HostBridge, host_bridge
+from .model import Draft, DraftLink, DraftNode
+from .progress import DraftProgress, quote
+from .quorum_server import PlacedServer
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

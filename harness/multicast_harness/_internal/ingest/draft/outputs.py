@@ -10,14 +10,14 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.draft.evidence import Evidence, ParsedOutput
-from multicast_harness._internal.ingest.draft.firewall import rule_texts
-from multicast_harness._internal.ingest.draft.neighbours import columns as neighbour_columns
-from multicast_harness._internal.ingest.draft.neighbours import containerlab, netbox
-from multicast_harness._internal.ingest.draft.neighbours import details as neighbour_details
-from multicast_harness._internal.ingest.draft.neighbours import tables as neighbour_tables
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
-from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import expanded_definitions
+from ..outputs.base.text import Line, parse_prompt
+from ..outputs.firewall.nft_scripts import expanded_definitions
+from .evidence import Evidence, ParsedOutput
+from .firewall import rule_texts
+from .neighbours import columns as neighbour_columns
+from .neighbours import containerlab, netbox
+from .neighbours import details as neighbour_details
+from .neighbours import tables as neighbour_tables
 
 _READERS = (neighbour_tables, neighbour_columns, neighbour_details, rule_texts)
 _ANY = re.compile("|".join(f"(?:{reader.BEGINS.pattern})" for reader in _READERS), re.MULTILINE)

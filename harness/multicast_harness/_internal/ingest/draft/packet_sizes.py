@@ -7,11 +7,6 @@ from dataclasses import replace
 from typing import Any
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.model import Draft
-from multicast_harness._internal.ingest.draft.reimport.differences import items, mapping
 from multicast_harness._internal.net.protocols.totem.packing import payload_capacity
 from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
@@ -23,6 +18,11 @@ from multicast_harness._internal.site.infiniband import (
     looks_like_infiniband,
 )
 from multicast_harness._internal.site.names import join_names
+from ..configs.linux.running_state import RUNNING_STATE
+from ..configs.read import Configuration
+from .hosts.uplinks import Uplink
+from .model import Draft
+from .reimport.differences import items, mapping
 
 _MIN_SIZE = 4
 _MAX_SIZE = 65_000

@@ -12,20 +12,20 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.attachment_points import AttachmentPoint
-from multicast_harness._internal.ingest.draft.cables import SwitchCables
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge
-from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode
-from multicast_harness._internal.ingest.draft.switches.connected import ConnectedSwitches
-from multicast_harness._internal.ingest.draft.switches.entries import SwitchTranscriber
-from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.names import base_name, to_scenario_name
 from multicast_harness._internal.site.port_index import PortIndex
+from ..configs.read import Configuration
+from ..outputs.base.text import Line
+from .attachment_points import AttachmentPoint
+from .cables import SwitchCables
+from .hosts.uplinks import Uplink
+from .hosts.vlan_bridges import HostBridge
+from .model import DraftLink, DraftNode
+from .switches.connected import ConnectedSwitches
+from .switches.entries import SwitchTranscriber
 
 MAX_QUOTED = 120
 """The maximum number of characters that an assumption quotes from a configuration line."""

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.attachment_points import attachment_points, on_uplink
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, bridge_uplink, possible_host_names
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge, host_bridge
-from multicast_harness._internal.ingest.draft.model import DraftNode
-from multicast_harness._internal.ingest.draft.nodes import attach_nodes, node_name
 from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.devices import State
+from ..configs.read import Configuration
+from .attachment_points import attachment_points, on_uplink
+from .hosts.path import HostPath
+from .hosts.uplinks import Uplink, bridge_uplink, possible_host_names
+from .hosts.vlan_bridges import HostBridge, host_bridge
+from .model import DraftNode
+from .nodes import attach_nodes, node_name
 
 
 def find_querier_bridges(

@@ -6,24 +6,15 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.addresses import with_addresses
-from multicast_harness._internal.ingest.draft.attachment_points import attachment_points
-from multicast_harness._internal.ingest.draft.cluster_networks import QuorumServer, parse_ipv4
-from multicast_harness._internal.ingest.draft.extra_interfaces import (
-    PlacedNetwork,
-    PortAssigner,
-    most_used_switch,
-)
-from multicast_harness._internal.ingest.draft.hosts.uplinks import (
-    Uplink,
-    is_host,
-    possible_host_names,
-    uplink,
-)
-from multicast_harness._internal.ingest.draft.model import DraftNode, DraftSwitch
 from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.names import to_scenario_name
+from ..configs.read import Configuration
+from .addresses import with_addresses
+from .attachment_points import attachment_points
+from .cluster_networks import QuorumServer, parse_ipv4
+from .extra_interfaces import PlacedNetwork, PortAssigner, most_used_switch
+from .hosts.uplinks import Uplink, is_host, possible_host_names, uplink
+from .model import DraftNode, DraftSwitch
 
 _NAMES = ("qnetd", "qdevice")
 _ROUTER, _REMOTE_SWITCH = "qnetd-gateway", "qnetd-network"

@@ -7,10 +7,10 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.model import Draft, DraftNode, DraftSwitch
 from multicast_harness._internal.secrets import HIDDEN, redact, redact_lines, redact_rules
+from ..configs.base.line_coverage import LineCoverage
+from ..configs.read import Configuration
+from .model import Draft, DraftNode, DraftSwitch
 
 _CABLING_WORD = re.compile(
     r"(?:eth|eno|enp|ens|em|bond|vmbr|nic|lan|ilo|port|po|ae|ge|xe|gi|te)-?\d[\d/.fsp]{0,9}|\d{1,2}|[-=<>#*|/]+"

@@ -13,14 +13,14 @@ from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind, ranked_groups
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.addresses import configured_addresses
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_in_subnet
-from multicast_harness._internal.ingest.draft.model import Draft, DraftNode, DraftSwitch
-from multicast_harness._internal.ingest.draft.reimport.yaml_edit import KeyPath
-from multicast_harness._internal.ingest.draft.text import failover_links, format_flow
 from multicast_harness._internal.site.names import base_name, to_scenario_name
+from ..configs.base.line_coverage import LineStatus
+from ..configs.read import Configuration
+from .addresses import configured_addresses
+from .hosts.uplinks import is_in_subnet
+from .model import Draft, DraftNode, DraftSwitch
+from .reimport.yaml_edit import KeyPath
+from .text import failover_links, format_flow
 
 _MAX_ASSUMPTIONS = 1000
 _MAX_TEXT = 200

@@ -8,18 +8,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.draft.bonds import HASHING_MODES
-from multicast_harness._internal.ingest.draft.model import (
-    Draft,
-    DraftLink,
-    DraftNode,
-    DraftSwitch,
-    ScenarioValue,
-)
 from multicast_harness._internal.scenario.cluster_config.cmap import ip_version_of
 from multicast_harness._internal.scenario.cluster_config.read import read
 from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
 from multicast_harness._internal.site.names import join_names
+from .bonds import HASHING_MODES
+from .model import Draft, DraftLink, DraftNode, DraftSwitch, ScenarioValue
 
 _PLAIN = re.compile(r"[A-Za-z0-9_./][A-Za-z0-9_./:@+-]*(?:(?<!:) [A-Za-z0-9_./(][A-Za-z0-9_./:@()-]*)*(?<!:)")
 _HAS_PORT = re.compile(r"^[^:]+:[^:]+$")

@@ -8,14 +8,14 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.attachment_points import attachment_points, on_uplink
-from multicast_harness._internal.ingest.draft.hosts.uplinks import is_in_subnet, uplink
 from multicast_harness._internal.site.cabling import Cabling, most_certain
 from multicast_harness._internal.site.devices import Device, RoutedInterface
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, access_ports
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from ..configs.read import Configuration
+from .attachment_points import attachment_points, on_uplink
+from .hosts.uplinks import is_in_subnet, uplink
 
 _CLUSTER_VLAN_NAME = re.compile(
     r"cluster|corosync|heart-?beat|\bha\b|(?<![a-z])ring|pve|ceph|ipmi", re.IGNORECASE

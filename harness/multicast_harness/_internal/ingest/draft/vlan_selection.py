@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import HostBridge
-from multicast_harness._internal.ingest.draft.model import DraftLink, ScenarioValue
-from multicast_harness._internal.ingest.draft.switches.entries import SwitchTranscriber
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from .hosts.vlan_bridges import HostBridge
+from .model import DraftLink, ScenarioValue
+from .switches.entries import SwitchTranscriber
 
 MAX_UNGROUPED = 8
 """The maximum number of additional VLANs that a draft scenario lists individually.

@@ -7,36 +7,6 @@ from functools import lru_cache, partial
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
-    TOOLS,
-    CompiledFirewall,
-    CompiledRule,
-)
-from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
-    FirewallFile,
-    Problem,
-    Scope,
-    parse_firewall_file,
-)
-from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import (
-    USES_NFTABLES,
-    Node,
-    compile_firewall,
-    is_enabled,
-)
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE
-from multicast_harness._internal.ingest.draft.nodes import node_name
-from multicast_harness._internal.ingest.draft.progress import quote
-from multicast_harness._internal.ingest.node_firewalls.files import FIREWALLD, PROXMOX, FirewallFiles
-from multicast_harness._internal.ingest.node_firewalls.firewall import Decision, Filter, NodeFirewall
-from multicast_harness._internal.ingest.node_firewalls.loading import lab_rules
-from multicast_harness._internal.ingest.service_inputs import (
-    firewalld_guess,
-    problem_assumption,
-    profile_zones,
-)
 from multicast_harness._internal.net.protocols.firewall.packet import OwnAddress
 from multicast_harness._internal.net.protocols.firewall.packet_state import IpSet
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables, parse_rules
@@ -45,6 +15,18 @@ from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.firewall import Table
 from multicast_harness._internal.site.names import match_device_name
+from ..configs.linux.compiled_rules import TOOLS, CompiledFirewall, CompiledRule
+from ..configs.linux.firewalld import compile_firewalld
+from ..configs.linux.firewalld_files import ConfigFile
+from ..configs.linux.proxmox.files import FirewallFile, Problem, Scope, parse_firewall_file
+from ..configs.linux.proxmox.firewall import USES_NFTABLES, Node, compile_firewall, is_enabled
+from ..draft.firewall.rule_texts import UNSUPPORTED_RULE
+from ..draft.nodes import node_name
+from ..draft.progress import quote
+from ..service_inputs import firewalld_guess, problem_assumption, profile_zones
+from .files import FIREWALLD, PROXMOX, FirewallFiles
+from .firewall import Decision, Filter, NodeFirewall
+from .loading import lab_rules
 
 _NO_CLUSTER_FILE = "the input has no cluster.fw, which turns the firewall on and can add rules"
 

@@ -9,12 +9,12 @@ from ipaddress import ip_interface
 from itertools import product
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.node_firewalls.loading import LabRules
 from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
 from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import IpSet
 from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS, Ruleset, TooManyRulesError
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from .loading import LabRules
 
 _OTHER_INTERFACE = "?"
 

@@ -11,17 +11,12 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
-    CHAINS,
-    FILTER_TABLE,
-    TOOLS,
-    CompiledFirewall,
-)
-from multicast_harness._internal.ingest.node_firewalls.files import NFT
 from multicast_harness._internal.secrets import has_hidden_payload, redact_rules
 from multicast_harness._internal.site.firewall import ListedRule, Table
 from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
+from ..configs.linux.compiled_rules import CHAINS, FILTER_TABLE, TOOLS, CompiledFirewall
+from .files import NFT
 
 HIDDEN_PAYLOAD = "its payload pattern may be a secret"
 _NFT = LinuxCommand(("nft", "-f", "-"))

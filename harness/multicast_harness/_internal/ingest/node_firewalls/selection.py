@@ -9,29 +9,23 @@ from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.facts.firewall import AddressSet
-from multicast_harness._internal.ingest.bundles import Member, MemberKind
-from multicast_harness._internal.ingest.bundles.service_files import PROXMOX_FILE, all_files, firewalld_item
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import ConfigFile
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import Scope, parse_firewall_file
-from multicast_harness._internal.ingest.draft.evidence import HostRules
-from multicast_harness._internal.ingest.draft.firewall.node_rules import unusable_table
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
-from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.host_files import path_in_tree
-from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls.files import (
-    FIREWALLD,
-    IPTABLES,
-    NFT,
-    PROXMOX,
-    FirewallFiles,
-)
-from multicast_harness._internal.ingest.rule_files import loading_tool
-from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, is_firewalld_table, read_text
 from multicast_harness._internal.site.firewall import IP_TOOLS, Table
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import source_device
 from multicast_harness._internal.site.ufw_files import UFW_FILES
+from ..bundles import Member, MemberKind
+from ..bundles.service_files import PROXMOX_FILE, all_files, firewalld_item
+from ..configs.linux.firewalld_files import ConfigFile
+from ..configs.linux.proxmox.files import Scope, parse_firewall_file
+from ..draft.evidence import HostRules
+from ..draft.firewall.node_rules import unusable_table
+from ..draft.firewall.rule_texts import listing_of
+from ..file_parser import InputFile
+from ..host_files import path_in_tree
+from ..load import Site
+from ..rule_files import loading_tool
+from ..service_inputs import FirewalldFolder, is_firewalld_table, read_text
+from .files import FIREWALLD, IPTABLES, NFT, PROXMOX, FirewallFiles
 
 _CLUSTER_PATH, _HOST_PATH = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
 _USUAL_PATHS = {

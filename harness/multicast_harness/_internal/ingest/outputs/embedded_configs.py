@@ -6,11 +6,11 @@ import re
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.ingest.outputs.base.output_format import Block
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from .base.output_format import Block
+from .base.text import Line
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
+    from .base.parsed_output import ParsedOutput
 
 Parse = Callable[[str, str, str], Sequence[Any]]
 """A function that takes a text, its source and a platform, and returns the configurations in the text."""
@@ -34,8 +34,8 @@ def with_configurations(
     ``blocks`` contains the lines that are not command output.
     """
     # The configuration parsers import this package, so they cannot be imported at module level.
-    from multicast_harness._internal.ingest.configs.pasted import add_configurations  # noqa: PLC0415
-    from multicast_harness._internal.ingest.draft.neighbours.facts import add_neighbours, cabling_facts  # noqa: PLC0415
+    from ..configs.pasted import add_configurations  # noqa: PLC0415
+    from ..draft.neighbours.facts import add_neighbours, cabling_facts  # noqa: PLC0415
 
     if (cabling := cabling_facts(lines, reading.source)) is not None:
         return cabling

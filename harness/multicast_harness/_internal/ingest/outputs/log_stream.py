@@ -14,24 +14,17 @@ from typing import IO
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import AdapterNamed
-from multicast_harness._internal.ingest.outputs.base.journal_json import TIMESTAMP_FIELD
-from multicast_harness._internal.ingest.outputs.base.output_format import Block, OutputFormat
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster.logs.context import (
-    ContextRecorder,
-    redact_other_programs,
-)
-from multicast_harness._internal.ingest.outputs.cluster.logs.scanner import LogScanner
-from multicast_harness._internal.ingest.outputs.read import FORMATS
-from multicast_harness._internal.ingest.outputs.switching.switch_log import (
-    SWITCH_LOG,
-    is_switch_message,
-    parse_subject,
-)
 from multicast_harness._internal.scenario.source.decoding import detect_encoding
 from multicast_harness._internal.secrets import redact_journal, redact_lines
+from .base.journal_json import TIMESTAMP_FIELD
+from .base.output_format import Block, OutputFormat
+from .base.parsed_output import ParsedOutput, Section
+from .base.terminal_cleanup import displayed_lines
+from .base.text import Line
+from .cluster.logs.context import ContextRecorder, redact_other_programs
+from .cluster.logs.scanner import LogScanner
+from .read import FORMATS
+from .switching.switch_log import SWITCH_LOG, is_switch_message, parse_subject
 
 _CHUNK_BYTES = 1 << 20
 _MAX_LINE_LENGTH = 4000

@@ -24,19 +24,16 @@ from multicast_harness._internal.facts import (
 )
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.ingest.outputs import embedded_configs
-from multicast_harness._internal.ingest.outputs.base.commands import is_unknown_command, normalise_command
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    Block,
-    OutputFormat,
-    ParseContext,
-    build_prefilter,
-)
-from multicast_harness._internal.ingest.outputs.base.parallel_shell import split_by_host
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
-from multicast_harness._internal.ingest.outputs.base.signatures import signature_lines
-from multicast_harness._internal.ingest.outputs.base.silence import silent_commands
-from multicast_harness._internal.ingest.outputs.base.symptoms import (
+from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.terminal import replace_unprintable
+from . import embedded_configs
+from .base.commands import is_unknown_command, normalise_command
+from .base.output_format import Block, OutputFormat, ParseContext, build_prefilter
+from .base.parallel_shell import split_by_host
+from .base.parsed_output import ParsedOutput, Section
+from .base.signatures import signature_lines
+from .base.silence import silent_commands
+from .base.symptoms import (
     affects_forwarding,
     find_symptom,
     is_harmless_command,
@@ -44,24 +41,13 @@ from multicast_harness._internal.ingest.outputs.base.symptoms import (
     is_resource_command,
     unknown_gaps,
 )
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import pager_lines
-from multicast_harness._internal.ingest.outputs.base.text import (
-    Line,
-    numbered_lines,
-    parse_heading,
-    parse_prompt,
-)
-from multicast_harness._internal.ingest.outputs.base.truncation import cut_outputs
-from multicast_harness._internal.ingest.outputs.cluster import (
-    cluster_status,
-    corosync,
-    daemon_state,
-    link_status,
-    services,
-)
-from multicast_harness._internal.ingest.outputs.cluster.logs.uneventful import mark_uneventful
-from multicast_harness._internal.ingest.outputs.firewall import firewall_log, firewalls, front_ends
-from multicast_harness._internal.ingest.outputs.hosts import (
+from .base.terminal_cleanup import pager_lines
+from .base.text import Line, numbered_lines, parse_heading, parse_prompt
+from .base.truncation import cut_outputs
+from .cluster import cluster_status, corosync, daemon_state, link_status, services
+from .cluster.logs.uneventful import mark_uneventful
+from .firewall import firewall_log, firewalls, front_ends
+from .hosts import (
     adapters,
     addresses,
     join_errors,
@@ -73,9 +59,9 @@ from multicast_harness._internal.ingest.outputs.hosts import (
     system,
     tunnels,
 )
-from multicast_harness._internal.ingest.outputs.probes import listen_summary, ping, probe_reports, tcpdump
-from multicast_harness._internal.ingest.outputs.routing import daemons, frr, router_groups, router_interfaces
-from multicast_harness._internal.ingest.outputs.switching import (
+from .probes import listen_summary, ping, probe_reports, tcpdump
+from .routing import daemons, frr, router_groups, router_interfaces
+from .switching import (
     catalyst_hardware,
     cisco,
     fastpath,
@@ -92,8 +78,6 @@ from multicast_harness._internal.ingest.outputs.switching import (
     system_mtu,
     vrp,
 )
-from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.terminal import replace_unprintable
 
 FORMATS: tuple[OutputFormat, ...] = (
     *probe_reports.FORMATS,

@@ -6,11 +6,11 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.progress import DraftSwitches
-from multicast_harness._internal.ingest.draft.switches.assumptions import setting_assumptions
-from multicast_harness._internal.ingest.site_network.builder import SiteLayout, SiteNetwork
-from multicast_harness._internal.ingest.site_network.wiring import Cable, Card, SwitchLink
 from multicast_harness._internal.text import abbreviate
+from ..draft.progress import DraftSwitches
+from ..draft.switches.assumptions import setting_assumptions
+from .builder import SiteLayout, SiteNetwork
+from .wiring import Cable, Card, SwitchLink
 
 _MAX_NAMED = 6
 

@@ -12,20 +12,14 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.model import DraftLink, forms_loop
-from multicast_harness._internal.ingest.draft.switches.connected import ConnectedSwitches
-from multicast_harness._internal.ingest.draft.switches.spanning_tree import LOOP_REASON, TreeTranscriber
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Uplink
-from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.ingest.site_network.wiring import (
-    STAND_IN,
-    Cable,
-    Card,
-    SwitchLink,
-    lag_bundling,
-)
 from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..draft.model import DraftLink, forms_loop
+from ..draft.switches.connected import ConnectedSwitches
+from ..draft.switches.spanning_tree import LOOP_REASON, TreeTranscriber
+from .hosts import Bundling, Uplink
+from .switches import Switch
+from .wiring import STAND_IN, Cable, Card, SwitchLink, lag_bundling
 
 MAX_MTU = 16000
 """The MTU of a matching port, which exceeds that of any Ethernet card."""

@@ -10,8 +10,6 @@ from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device, Port
@@ -20,6 +18,8 @@ from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface, resolve_interface
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from ..configs.read import Configuration
+from ..draft.bonds import kernel_mode
 
 
 class Bundling(Enum):

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.devices import Device, State
 from multicast_harness._internal.site.host_settings.defaults import resolve_settings
+from ..configs.read import Configuration
 
 _STAYS_DOWN = re.compile(
     r"(?:link[-_]down +(?:yes|on)|activation-mode: *\W?(?:off|manual)|ActivationPolicy ?= ?(?:always-)?down"

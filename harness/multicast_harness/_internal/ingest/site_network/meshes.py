@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import combinations
 
-from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.ingest.site_network.wiring import Cable, Card, Subnet
+from .hosts import Host
+from .wiring import Cable, Card, Subnet
 
 _Pair = tuple[Card, Card]
 _MIN_HOSTS = 2

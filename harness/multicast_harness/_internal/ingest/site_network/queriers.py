@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from multicast_harness._internal.ingest.draft.port_usage import Interface, interfaces
-from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
-from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
-from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.ingest.site_network.wiring import Cable
 from multicast_harness._internal.site.descriptions import SPARE
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
+from ..draft.port_usage import Interface, interfaces
+from ..draft.switches.settings import vlan_settings
+from ..draft.vlan_selection import configured_vlans
+from .switches import Switch
+from .wiring import Cable
 
 
 def trunks_to_possible_queriers(

@@ -12,12 +12,6 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, IPv6Network
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.draft.cables import SwitchCables, mlag_peers
-from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
-from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
-from multicast_harness._internal.ingest.draft.vlan import choose_vlan, vlan_by_address
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, Uplink
-from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cabling import Cabling, Candidate
 from multicast_harness._internal.site.descriptions import Certainty
@@ -33,6 +27,12 @@ from multicast_harness._internal.site.port_selection import (
 )
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from ..draft.cables import SwitchCables, mlag_peers
+from ..draft.cluster_networks import parse_ipv4
+from ..draft.hosts.uplinks import ipv4_addresses
+from ..draft.vlan import choose_vlan, vlan_by_address
+from .hosts import Bundling, Host, Uplink
+from .switches import Switch
 
 STAND_IN = "stand-in"
 """The name of the switch that connects the cards of a subnet in which no port is known."""

@@ -7,31 +7,19 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache
 
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.syntax.blocks import free_text_lines, statements
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
-from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
-    RESEQUENCE,
-    is_access_list,
-    split_sequence,
-)
-from multicast_harness._internal.ingest.tickets.cisco_settings import (
-    ALLOWED,
-    EOS,
-    IOS,
-    NXOS,
-    NXOS_DEFAULTS,
-    CiscoSettingsEditor,
-    find_setting,
-)
-from multicast_harness._internal.ingest.tickets.cisco_syntax import setting_key
-from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Entry
-from multicast_harness._internal.ingest.tickets.status import LineStatus
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..configs.base.classify import rule_for
+from ..configs.base.line_coverage import Clause, LineCoverage
+from ..configs.base.line_rules import Impact
+from ..configs.syntax.blocks import free_text_lines, statements
+from ..configs.syntax.clauses import Statement
+from ..outputs.base.text import Line
+from . import cisco_syntax as syntax
+from .cisco_access_lists import RESEQUENCE, is_access_list, split_sequence
+from .cisco_settings import ALLOWED, EOS, IOS, NXOS, NXOS_DEFAULTS, CiscoSettingsEditor, find_setting
+from .cisco_syntax import setting_key
+from .editor import Command, CommandError, Entry
+from .status import LineStatus
 
 _INDENTS = {IOS: " ", NXOS: "  ", EOS: "   "}
 _LAGS = {IOS: "Port-channel", NXOS: "port-channel", EOS: "Port-Channel"}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.tickets.editor import Entry
+from .editor import Entry
 
 RULE = re.compile(r"(?:\d+ )?(?:permit|deny|remark|evaluate|dynamic|sequence)(?= |$)|\d+$")
 """Matches an entry of a list or its number, as opposed to a setting such as ``statistics per-entry``."""

@@ -6,9 +6,11 @@ import re
 from collections.abc import Sequence
 from contextlib import suppress
 
-from multicast_harness._internal.ingest.configs.switches.interfaces import parse_allowed_vlans
-from multicast_harness._internal.ingest.tickets import cisco_syntax as syntax
-from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
+from multicast_harness._internal.site.devices import Device, Port
+from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from ..configs.switches.interfaces import parse_allowed_vlans
+from . import cisco_syntax as syntax
+from .cisco_access_lists import (
     NUMBERED_RULE,
     RULE,
     is_access_list,
@@ -16,10 +18,8 @@ from multicast_harness._internal.ingest.tickets.cisco_access_lists import (
     sequenced_entries,
     split_sequence,
 )
-from multicast_harness._internal.ingest.tickets.cisco_syntax import setting_key
-from multicast_harness._internal.ingest.tickets.editor import CommandError, Editor, Entry
-from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from .cisco_syntax import setting_key
+from .editor import CommandError, Editor, Entry
 
 IOS, NXOS, EOS = "cisco-ios", "cisco-nxos", "arista-eos"
 ALLOWED = "switchport trunk allowed vlan"

@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.tickets.editor import CommandError
-from multicast_harness._internal.ingest.tickets.status import LineStatus
+from ..configs.base.ports import parse_port_list
+from .editor import CommandError
+from .status import LineStatus
 
 
 def _any_of(*patterns: str) -> re.Pattern[str]:

@@ -7,14 +7,8 @@ from collections import Counter
 from collections.abc import Sequence
 from enum import Enum, auto
 
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
-from multicast_harness._internal.ingest.tickets.markup import (
-    HEADER,
-    TYPED,
-    is_command,
-    is_comment,
-    split_prefix,
-)
+from ..outputs.base.terminal_cleanup import displayed_lines
+from .markup import HEADER, TYPED, is_command, is_comment, split_prefix
 
 _HOST_NAME = re.compile(r"(?:hostname|switchname|sysname|(?:set system )?host-name) |/system identity")
 _SETTING = re.compile(

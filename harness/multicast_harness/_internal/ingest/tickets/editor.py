@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from copy import deepcopy
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.tickets.status import LineStatus, Outcome
+from .status import LineStatus, Outcome
 
 
 class CommandError(Exception):

@@ -6,18 +6,13 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.syntax.junos_paths import (
-    split_options,
-    split_values,
-    split_words,
-    tree,
-)
-from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Editor, Entry
-from multicast_harness._internal.ingest.tickets.status import LineStatus
+from ..configs.base.line_coverage import LineCoverage
+from ..configs.base.ports import parse_port_list
+from ..configs.syntax.junos_paths import split_options, split_values, split_words, tree
+from ..configs.syntax.junos_tree import Node
+from ..outputs.base.text import Line
+from .editor import Command, CommandError, Editor, Entry
+from .status import LineStatus
 
 _Path = tuple[str, ...]
 _VERBS = (

@@ -6,9 +6,9 @@ import re
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.outputs.base.text import Prompt, parse_prompt
-from multicast_harness._internal.ingest.tickets.cisco_syntax import is_known_command
-from multicast_harness._internal.ingest.tickets.status import LineStatus
+from ..outputs.base.text import Prompt, parse_prompt
+from .cisco_syntax import is_known_command
+from .status import LineStatus
 
 # --- commands -----------------------------------------------------------------------------------------------
 

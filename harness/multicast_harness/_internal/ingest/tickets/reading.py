@@ -6,14 +6,14 @@ import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.bundles import InputFileError
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import quote_depths
-from multicast_harness._internal.ingest.outputs.base.text import Line, Prompt, numbered_lines
-from multicast_harness._internal.ingest.tickets import markup
-from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.ingest.tickets.markup import Item
-from multicast_harness._internal.ingest.tickets.status import PENDING, LineStatus, Outcome, TicketLine
 from multicast_harness._internal.site.names import mentions
+from ..bundles import InputFileError
+from ..outputs.base.terminal_cleanup import quote_depths
+from ..outputs.base.text import Line, Prompt, numbered_lines
+from . import markup
+from .editor import Command
+from .markup import Item
+from .status import PENDING, LineStatus, Outcome, TicketLine
 
 _UNNAMED = frozenset({"", "switch", "router", "mikrotik", "localhost", "config"})
 _HOST_NAME = re.compile(r"(?!pre-|post-|step|part|phase|vlan)[a-z].*[\d-]|[A-Z-]+\d")

@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import WORD, joined_lines, unquote
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.tickets.editor import Command, CommandError, Editor, Entry
-from multicast_harness._internal.ingest.tickets.status import LineStatus
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..configs.base.line_coverage import LineCoverage
+from ..configs.switches.routeros_tables import WORD, joined_lines, unquote
+from ..outputs.base.text import Line
+from .editor import Command, CommandError, Editor, Entry
+from .status import LineStatus
 
 _WITHOUT_EFFECT = {
     **dict.fromkeys(("print", "export", "monitor", "ping"), LineStatus.READ_ONLY),

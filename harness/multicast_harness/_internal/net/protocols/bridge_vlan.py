@@ -14,20 +14,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
-from multicast_harness._internal.net.protocols.effects import (
-    Effect,
-    ForwardingMode,
-    MessageSeen,
-    Send,
-    TableChange,
-)
-from multicast_harness._internal.net.protocols.frame_classification import FrameClassification
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.snooping import SnoopingSwitch
-from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig, TopologyChange
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire import membership
+from ..wire.membership import Address
+from .causes import Cause, CauseKind
+from .effects import Effect, ForwardingMode, MessageSeen, Send, TableChange
+from .frame_classification import FrameClassification
+from .querier import Querier
+from .snooping import SnoopingSwitch
+from .snooping_config import SnoopingConfig, TopologyChange
 
 _TOGGLED = Cause(kind=CauseKind.VLAN_SNOOPING_CHANGED)
 _CAUSED_BY_MESSAGE = frozenset({CauseKind.QUERY, CauseKind.PIM_HELLO, CauseKind.REPORT, CauseKind.FAST_LEAVE})

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import lru_cache
 
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
 
 
 class CauseKind(Enum):

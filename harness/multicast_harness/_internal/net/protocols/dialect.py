@@ -12,17 +12,9 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address
 from typing import assert_never
 
-from multicast_harness._internal.net.wire import ethernet, igmp, mld
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import (
-    Address,
-    ControlFrame,
-    Leave,
-    Message,
-    Query,
-    RecordReport,
-    Report,
-)
+from ..wire import ethernet, igmp, mld
+from ..wire.malformed import Malformed
+from ..wire.membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report
 
 _MULTICAST_V4 = 0xE  # 224.0.0.0/4
 _LINK_LOCAL_V4 = 0xE00000  # 224.0.0.0/24

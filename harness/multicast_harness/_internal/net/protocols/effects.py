@@ -10,8 +10,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.causes import Cause
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .causes import Cause
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -22,10 +22,10 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind, caused_by
-from multicast_harness._internal.net.protocols.deadlines import Deadlines, deadline_after
-from multicast_harness._internal.net.protocols.effects import Effect, Table, TableChange
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .causes import Cause, CauseKind, caused_by
+from .deadlines import Deadlines, deadline_after
+from .effects import Effect, Table, TableChange
 
 MAX_OTHER_QUERIERS = 64
 """The maximum number of other queriers that a device tracks.

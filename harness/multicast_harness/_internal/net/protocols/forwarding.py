@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
-from multicast_harness._internal.net.protocols.effects import ForwardingMode, Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, SnoopingConfig
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .causes import Cause, CauseKind
+from .effects import ForwardingMode, Unregistered
+from .snooping_config import FloodUntil, SnoopingConfig
 
 ModeDecision = tuple[bool, Unregistered, CauseKind]
 """A switch's multicast forwarding mode as a tuple.

@@ -11,18 +11,11 @@ from __future__ import annotations
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import is_link_local_group, never_pruned
-from multicast_harness._internal.net.protocols.effects import (
-    FilterMode,
-    ForwardingMode,
-    SourceFilter,
-    Table,
-    TableChange,
-    Unregistered,
-)
-from multicast_harness._internal.net.protocols.snooping_config import ForwardingSettings, Lookup
-from multicast_harness._internal.net.wire.ethernet import multicast_mac
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.ethernet import multicast_mac
+from ..wire.membership import Address
+from .dialect import is_link_local_group, never_pruned
+from .effects import FilterMode, ForwardingMode, SourceFilter, Table, TableChange, Unregistered
+from .snooping_config import ForwardingSettings, Lookup
 
 _LINK_MACS = (b"\x01\x00\x5e\x00\x00", b"\x33\x33\x00\x00\x00\x01")
 """The MAC address prefixes of the multicast groups that are always flooded, 224.0.0.0/24 and ff02::1.

@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.deadlines import Timer
-from multicast_harness._internal.net.protocols.header_checks import passes_header_checks
-from multicast_harness._internal.net.protocols.learning import MemberLearning
-from multicast_harness._internal.net.protocols.membership import CachedEntry, Entry
-from multicast_harness._internal.net.protocols.snooping_config import RelayTo, SnoopingConfig
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address, RecordType
+from ..wire import membership
+from ..wire.malformed import Malformed
+from ..wire.membership import Address, RecordType
+from .deadlines import Timer
+from .header_checks import passes_header_checks
+from .learning import MemberLearning
+from .membership import CachedEntry, Entry
+from .snooping_config import RelayTo, SnoopingConfig
 
 _CACHE_SIZE = 1 << 17
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck, SnoopingConfig
-from multicast_harness._internal.net.wire import membership
+from ..wire import membership
+from .snooping_config import HeaderCheck, SnoopingConfig
 
 _INTERNETWORK_CONTROL = 0xC0
 

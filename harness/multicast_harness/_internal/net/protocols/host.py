@@ -15,29 +15,17 @@ import math
 from random import Random
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols import report_size
-from multicast_harness._internal.net.protocols.deadlines import SmallDeadlines
-from multicast_harness._internal.net.protocols.dialect import Dialect, never_reported
-from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    Effect,
-    FilterMode,
-    Send,
-    SourceFilter,
-)
-from multicast_harness._internal.net.protocols.host_config import HostConfig
-from multicast_harness._internal.net.protocols.host_state import (
-    JoinedGroup,
-    PendingChange,
-    RepeatedQuery,
-    Timer,
-    TimerPurpose,
-)
-from multicast_harness._internal.net.protocols.intents import received_entry, sent_entry
-from multicast_harness._internal.net.protocols.query_validation import is_suspicious
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address, GroupRecord, Message, RecordType
+from ..wire import membership
+from ..wire.malformed import Malformed
+from ..wire.membership import Address, GroupRecord, Message, RecordType
+from . import report_size
+from .deadlines import SmallDeadlines
+from .dialect import Dialect, never_reported
+from .effects import ANY_SOURCE, Effect, FilterMode, Send, SourceFilter
+from .host_config import HostConfig
+from .host_state import JoinedGroup, PendingChange, RepeatedQuery, Timer, TimerPurpose
+from .intents import received_entry, sent_entry
+from .query_validation import is_suspicious
 
 NO_SOURCE = SourceFilter(mode=FilterMode.INCLUDE)
 """The source filter of a group that the host has not joined: INCLUDE mode with no sources."""

@@ -9,8 +9,8 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .dialect import Dialect
 
 MAX_SOURCES_PER_SOCKET = {4: 10, 6: 64}
 """The default number of source filters per Linux socket: net.ipv4.igmp_max_msf and net.ipv6.mld_max_msf.

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.effects import Effect, SourceFilter
-from multicast_harness._internal.net.wire.membership import Address, ControlFrame
+from ..wire.membership import Address, ControlFrame
+from .effects import Effect, SourceFilter
 
 
 class TimerPurpose(Enum):

@@ -11,10 +11,10 @@ from collections.abc import Iterator
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, can_have_members
-from multicast_harness._internal.net.protocols.effects import MessageSeen
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import Address, RecordType
+from ..wire import membership
+from ..wire.membership import Address, RecordType
+from .dialect import Dialect, can_have_members
+from .effects import MessageSeen
 
 
 class Intent(Enum):

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
-from multicast_harness._internal.net.protocols.host import NO_SOURCE
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .effects import ANY_SOURCE, FilterMode, SourceFilter
+from .host import NO_SOURCE
 
 
 class InterfaceFilters:

@@ -12,8 +12,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.deadlines import Deadlines, earliest
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .deadlines import Deadlines, earliest
 
 Key = tuple[Address, str]
 """A (group, port) pair that identifies a series of last member queries."""

@@ -15,17 +15,17 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind, caused_by
-from multicast_harness._internal.net.protocols.deadlines import deadline_after
-from multicast_harness._internal.net.protocols.dialect import can_have_members, source_specific
-from multicast_harness._internal.net.protocols.effects import Effect, TableChange
-from multicast_harness._internal.net.protocols.intents import Intent, intent_of
-from multicast_harness._internal.net.protocols.membership import CachedEntry, Entry, MembershipTable, Queries
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.queued_membership import GroupQueue, QueuedMembershipTable
-from multicast_harness._internal.net.protocols.snooping_config import GroupLimit, SnoopingConfig
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import Address, GroupRecord, RecordType
+from ..wire import membership
+from ..wire.membership import Address, GroupRecord, RecordType
+from .causes import Cause, CauseKind, caused_by
+from .deadlines import deadline_after
+from .dialect import can_have_members, source_specific
+from .effects import Effect, TableChange
+from .intents import Intent, intent_of
+from .membership import CachedEntry, Entry, MembershipTable, Queries
+from .querier import Querier
+from .queued_membership import GroupQueue, QueuedMembershipTable
+from .snooping_config import GroupLimit, SnoopingConfig
 
 _WHOLE_GROUP = Queries(group=True)
 _MODE_EXCLUDE = (RecordType.IS_EX, RecordType.TO_EX)

@@ -11,8 +11,8 @@ import struct
 from enum import Enum
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.net.wire.ethernet import multicast_mac
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.ethernet import multicast_mac
+from ..wire.membership import Address
 
 FAST_TIMEOUT_S, SLOW_TIMEOUT_S = 3 * 1.0, 3 * 30.0
 """The time without an LACPDU after which a member link stops carrying traffic."""

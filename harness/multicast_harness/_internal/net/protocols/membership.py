@@ -17,16 +17,10 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
-from multicast_harness._internal.net.protocols.deadlines import Deadlines, Timer, earliest
-from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    FilterMode,
-    SourceFilter,
-    Table,
-    TableChange,
-)
-from multicast_harness._internal.net.wire.membership import Address, RecordType
+from ..wire.membership import Address, RecordType
+from .causes import Cause, CauseKind
+from .deadlines import Deadlines, Timer, earliest
+from .effects import ANY_SOURCE, FilterMode, SourceFilter, Table, TableChange
 
 _AGED = Cause(kind=CauseKind.MEMBER_AGED)
 _AGED_SOURCE = Cause(kind=CauseKind.SOURCE_AGED)

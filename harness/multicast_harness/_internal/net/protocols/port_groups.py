@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import assert_never
 
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire import membership
+from ..wire.membership import Address
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

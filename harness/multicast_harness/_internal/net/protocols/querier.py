@@ -17,18 +17,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
-from multicast_harness._internal.net.protocols.deadlines import earliest
-from multicast_harness._internal.net.protocols.dialect import can_have_members
-from multicast_harness._internal.net.protocols.effects import Effect, Send
-from multicast_harness._internal.net.protocols.election import Election
-from multicast_harness._internal.net.protocols.intents import received_entry, sent_entry
-from multicast_harness._internal.net.protocols.last_member_queries import LastMemberQueries, SpecificQuery
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.query_validation import is_suspicious
-from multicast_harness._internal.net.wire import membership
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address, RecordType
+from ..wire import membership
+from ..wire.malformed import Malformed
+from ..wire.membership import Address, RecordType
+from .causes import Cause, CauseKind
+from .deadlines import earliest
+from .dialect import can_have_members
+from .effects import Effect, Send
+from .election import Election
+from .intents import received_entry, sent_entry
+from .last_member_queries import LastMemberQueries, SpecificQuery
+from .querier_config import QuerierConfig
+from .query_validation import is_suspicious
 
 _EXCLUDE_RECORDS = (RecordType.IS_EX, RecordType.TO_EX)
 _STARTED = Cause(kind=CauseKind.QUERIER_STARTED)

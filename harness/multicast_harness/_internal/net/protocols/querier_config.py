@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .dialect import Dialect
+from .host_config import IgnoredQuery
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

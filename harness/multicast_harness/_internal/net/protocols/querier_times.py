@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
+from .querier_config import QuerierConfig
 
 
 def derived_values(querier: QuerierConfig) -> Mapping[str, float | int]:

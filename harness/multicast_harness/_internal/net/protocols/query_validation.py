@@ -5,8 +5,8 @@ from __future__ import annotations
 from ipaddress import ip_interface
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
-from multicast_harness._internal.net.wire.membership import Address, ControlFrame
+from ..wire.membership import Address, ControlFrame
+from .host_config import IgnoredQuery
 
 
 def is_suspicious(frame: ControlFrame, doubt: IgnoredQuery, own: Address, prefix_length: int) -> bool:

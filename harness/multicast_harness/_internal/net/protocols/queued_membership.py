@@ -12,10 +12,10 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
-from multicast_harness._internal.net.protocols.effects import Table, TableChange
-from multicast_harness._internal.net.protocols.membership import CachedEntry, Entry, MembershipTable, Queries
-from multicast_harness._internal.net.wire.membership import Address, RecordType
+from ..wire.membership import Address, RecordType
+from .causes import Cause, CauseKind
+from .effects import Table, TableChange
+from .membership import CachedEntry, Entry, MembershipTable, Queries
 
 _AGED = Cause(kind=CauseKind.MEMBER_AGED_IN_TURN)
 _LEFT = Cause(kind=CauseKind.LAST_MEMBER_LEFT)

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.net.wire.membership import GroupRecord, RecordType
+from ..wire.membership import GroupRecord, RecordType
 
 _HEAD = 4
 """The size, in octets, of the fields that precede the group address in a group record.

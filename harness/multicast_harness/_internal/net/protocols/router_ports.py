@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
-from multicast_harness._internal.net.protocols.deadlines import Deadlines
-from multicast_harness._internal.net.protocols.effects import Table, TableChange
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .causes import Cause, CauseKind
+from .deadlines import Deadlines
+from .effects import Table, TableChange
 
 MAX_NEIGHBOURS = 64
 """Maximum number of PIM neighbours tracked, so that forged hellos cannot exhaust memory."""

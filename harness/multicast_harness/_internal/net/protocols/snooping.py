@@ -13,31 +13,27 @@ import math
 from collections.abc import Iterable, Sequence
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.causes import Cause, CauseKind, caused_by
-from multicast_harness._internal.net.protocols.deadlines import deadline_after, earliest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.dialect import read as read_any
-from multicast_harness._internal.net.protocols.effects import Effect, Send, SourceFilter
-from multicast_harness._internal.net.protocols.election import Election
-from multicast_harness._internal.net.protocols.forwarding import Forwarding
-from multicast_harness._internal.net.protocols.frame_classification import (
-    FrameClassification,
-    FrameClassifier,
-    Renewal,
-)
-from multicast_harness._internal.net.protocols.header_checks import passes_header_checks
-from multicast_harness._internal.net.protocols.intents import received_entry, sent_entry
-from multicast_harness._internal.net.protocols.learning import MemberLearning
-from multicast_harness._internal.net.protocols.membership import Entry
-from multicast_harness._internal.net.protocols.querier import Querier
-from multicast_harness._internal.net.protocols.queued_membership import GroupQueue
-from multicast_harness._internal.net.protocols.router_ports import RouterPortTable
-from multicast_harness._internal.net.protocols.snooping_config import RelayTo, SnoopingConfig, TopologyChange
-from multicast_harness._internal.net.protocols.suppression import ReportSuppression
-from multicast_harness._internal.net.wire import membership, pim
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.mld import ALL_NODES
+from ..wire import membership, pim
+from ..wire.malformed import Malformed, UnknownType
+from ..wire.membership import Address
+from ..wire.mld import ALL_NODES
+from .causes import Cause, CauseKind, caused_by
+from .deadlines import deadline_after, earliest
+from .dialect import Dialect
+from .dialect import read as read_any
+from .effects import Effect, Send, SourceFilter
+from .election import Election
+from .forwarding import Forwarding
+from .frame_classification import FrameClassification, FrameClassifier, Renewal
+from .header_checks import passes_header_checks
+from .intents import received_entry, sent_entry
+from .learning import MemberLearning
+from .membership import Entry
+from .querier import Querier
+from .queued_membership import GroupQueue
+from .router_ports import RouterPortTable
+from .snooping_config import RelayTo, SnoopingConfig, TopologyChange
+from .suppression import ReportSuppression
 
 _STARTED = Cause(kind=CauseKind.SWITCH_STARTED)
 _RESTARTED = Cause(kind=CauseKind.SWITCH_RESTARTED)

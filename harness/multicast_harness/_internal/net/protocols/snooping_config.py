@@ -11,12 +11,12 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, is_link_local_group, never_pruned
-from multicast_harness._internal.net.protocols.effects import Unregistered
-from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup, rejects
-from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.net.wire.membership import Address, Message
+from ..wire.membership import Address, Message
+from .dialect import Dialect, is_link_local_group, never_pruned
+from .effects import Unregistered
+from .port_groups import RefusedGroups, StaticGroup, rejects
+from .querier_config import QuerierConfig
+from .storm_control import PortLimit
 
 
 class FloodUntil(Enum):

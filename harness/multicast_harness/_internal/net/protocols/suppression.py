@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
 
 
 class ReportSuppression:

@@ -12,10 +12,10 @@ import socket
 import struct
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.net.protocols.firewall.packet import VRRP
-from multicast_harness._internal.net.wire import ipv6, mld
-from multicast_harness._internal.net.wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, VLAN_ETHERTYPES
-from multicast_harness._internal.net.wire.pim import PROTOCOL_PIM
+from ..protocols.firewall.packet import VRRP
+from ..wire import ipv6, mld
+from ..wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, VLAN_ETHERTYPES
+from ..wire.pim import PROTOCOL_PIM
 
 MAX_FRAME = 65600
 _HEADERS = 128

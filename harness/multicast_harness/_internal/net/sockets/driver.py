@@ -15,7 +15,7 @@ from functools import partial
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Protocol
 
-from multicast_harness._internal.net.protocols.probes.program import (
+from ..protocols.probes.program import (
     Effect,
     Endpoint,
     Event,
@@ -27,8 +27,9 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.sockets import bpf
-from multicast_harness._internal.net.sockets.groups import (
+from ..wire.membership import Address
+from . import bpf
+from .groups import (
     InterfaceSelector,
     Target,
     change_membership,
@@ -36,8 +37,7 @@ from multicast_harness._internal.net.sockets.groups import (
     send_groups_via,
     sockaddr,
 )
-from multicast_harness._internal.net.sockets.loop import Alarm, Loop
-from multicast_harness._internal.net.wire.membership import Address
+from .loop import Alarm, Loop
 
 _FAMILIES = {4: socket.AF_INET, 6: socket.AF_INET6}
 _ANY = {4: "0.0.0.0", 6: "::"}  # noqa: S104  wildcard addresses for a server that has no local address set

@@ -11,7 +11,7 @@ import struct
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
 
 _IP_MULTICAST_ALL = 49  # 0 delivers only the groups that this socket joined
 _IPV6_MULTICAST_ALL = 29

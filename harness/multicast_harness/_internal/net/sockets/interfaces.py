@@ -11,7 +11,7 @@ import struct
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.sockets.rtnetlink import dump, parse_attributes
+from .rtnetlink import dump, parse_attributes
 
 _LINK = struct.Struct("=BxHiII")
 _INDEX = struct.Struct("=I")

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 
-from multicast_harness._internal.net.sockets.rtnetlink import dump, parse_attributes
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
+from .rtnetlink import dump, parse_attributes
 
 _RTM_GETADDR, _RTM_NEWADDR = 22, 20
 _IFA_ADDRESS, _IFA_LOCAL, _IFA_BROADCAST = 1, 2, 4

@@ -19,7 +19,7 @@ from collections.abc import Callable
 from itertools import count
 
 from multicast_harness._internal.errors import LabError
-from multicast_harness._internal.net.sockets.system_calls import wait_readable
+from .system_calls import wait_readable
 
 Callback = Callable[[], None]
 

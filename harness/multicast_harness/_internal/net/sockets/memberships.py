@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 
-from multicast_harness._internal.net.wire.membership import Address
+from ..wire.membership import Address
 
 _THREAD_PROC_NET = Path("/proc/thread-self/net")
 """The /proc/net directory of the calling thread's namespace."""

@@ -12,7 +12,7 @@ import time
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.sockets.bpf import MAX_FRAME, Instruction, attach
+from .bpf import MAX_FRAME, Instruction, attach
 
 ETH_P_ALL = 0x0003
 SOL_PACKET = 263

@@ -15,14 +15,9 @@ import struct
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.sockets.bpf import (
-    CONTROL_AND_TAGGED,
-    DATA_TO_GROUPS,
-    MAX_FRAME,
-    Instruction,
-    attach,
-)
-from multicast_harness._internal.net.sockets.packet import (
+from ..wire import ethernet
+from .bpf import CONTROL_AND_TAGGED, DATA_TO_GROUPS, MAX_FRAME, Instruction, attach
+from .packet import (
     ETH_P_ALL,
     PACKET_MR_ALLMULTI,
     SOL_PACKET,
@@ -31,7 +26,6 @@ from multicast_harness._internal.net.sockets.packet import (
     newly_dropped,
     set_receive_mode,
 )
-from multicast_harness._internal.net.wire import ethernet
 
 _AUXDATA = 8
 _AUX = struct.Struct("=IIIHHHH")

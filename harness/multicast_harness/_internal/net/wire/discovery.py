@@ -10,7 +10,7 @@ from __future__ import annotations
 import struct
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .malformed import Malformed
 
 _MAGIC = b"mcHD"
 _HEADER = struct.Struct("!4sB3xI")

@@ -11,8 +11,8 @@ import struct
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
+from .malformed import Malformed
+from .membership import Address
 
 HEADER = struct.Struct("!6s6sH")
 ETHERTYPE_IPV4 = 0x0800

@@ -10,18 +10,9 @@ import struct
 from ipaddress import IPv4Address
 from typing import assert_never
 
-from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, ipv6, mld, pim
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import (
-    Address,
-    GroupRecord,
-    Leave,
-    Message,
-    Query,
-    RecordReport,
-    RecordType,
-    Report,
-)
+from . import ethernet, igmp, ipv4, ipv6, mld, pim
+from .malformed import Malformed
+from .membership import Address, GroupRecord, Leave, Message, Query, RecordReport, RecordType, Report
 
 _ARP = struct.Struct("!HHBBH6s4s6s4s")
 _ARP_REQUEST = 1

@@ -13,27 +13,12 @@ import struct
 from ipaddress import IPv4Address
 from typing import assert_never
 
-from multicast_harness._internal.net.wire import ethernet, ipv4
-from multicast_harness._internal.net.wire.checksum import checksum, with_checksum
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.membership import (
-    Address,
-    ControlFrame,
-    Leave,
-    Message,
-    Query,
-    RecordReport,
-    Report,
-    addresses,
-)
-from multicast_harness._internal.net.wire.records import (
-    count_field,
-    decode_addresses,
-    decode_records,
-    encode_addresses,
-    encode_records,
-)
-from multicast_harness._internal.net.wire.timecode import SHORT, whole_units
+from . import ethernet, ipv4
+from .checksum import checksum, with_checksum
+from .malformed import Malformed, UnknownType
+from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report, addresses
+from .records import count_field, decode_addresses, decode_records, encode_addresses, encode_records
+from .timecode import SHORT, whole_units
 
 ALL_HOSTS = IPv4Address("224.0.0.1")
 ALL_ROUTERS = IPv4Address("224.0.0.2")

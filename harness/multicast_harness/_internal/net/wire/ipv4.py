@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from functools import lru_cache
 from ipaddress import IPv4Address, IPv4Network
 
-from multicast_harness._internal.net.wire.checksum import checksum
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .checksum import checksum
+from .malformed import Malformed
 
 ANY_ADDRESS = IPv4Network("0.0.0.0/0")
 HEADER = struct.Struct("!BBHHHBBH4s4s")

@@ -11,7 +11,7 @@ import struct
 from dataclasses import dataclass
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .malformed import Malformed
 
 HEADER = struct.Struct("!IHBB16s16s")
 PROTOCOL_ICMPV6 = 58

@@ -10,7 +10,7 @@ from __future__ import annotations
 import struct
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .malformed import Malformed
 
 _VERSION = 1
 _DATA, _PING, _PONG, _PROBE, _PROBE_REPLY = 0x00, 0x81, 0x82, 0x83, 0x84

@@ -14,27 +14,12 @@ import struct
 from ipaddress import IPv6Address
 from typing import assert_never
 
-from multicast_harness._internal.net.wire import ethernet, ipv6
-from multicast_harness._internal.net.wire.checksum import checksum, pseudo_header, with_checksum
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.membership import (
-    Address,
-    ControlFrame,
-    Leave,
-    Message,
-    Query,
-    RecordReport,
-    Report,
-    addresses,
-)
-from multicast_harness._internal.net.wire.records import (
-    count_field,
-    decode_addresses,
-    decode_records,
-    encode_addresses,
-    encode_records,
-)
-from multicast_harness._internal.net.wire.timecode import LONG, SHORT, whole_units
+from . import ethernet, ipv6
+from .checksum import checksum, pseudo_header, with_checksum
+from .malformed import Malformed, UnknownType
+from .membership import Address, ControlFrame, Leave, Message, Query, RecordReport, Report, addresses
+from .records import count_field, decode_addresses, decode_records, encode_addresses, encode_records
+from .timecode import LONG, SHORT, whole_units
 
 ALL_NODES = IPv6Address("ff02::1")
 ALL_ROUTERS = IPv6Address("ff02::2")

@@ -17,9 +17,9 @@ from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address
 from typing import Any, NamedTuple
 
-from multicast_harness._internal.net.wire import tlv
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
-from multicast_harness._internal.net.wire.membership import Address
+from . import tlv
+from .malformed import Malformed, UnknownType
+from .membership import Address
 
 VERSION = 2
 CLIENT_ID_BYTES = 24

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import BinaryIO
 
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .malformed import Malformed
 
 _MAGIC = {10**6: 0xA1B2C3D4, 10**9: 0xA1B23C4D}
 _VERSION = (2, 4)

@@ -11,10 +11,10 @@ import struct
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6
-from multicast_harness._internal.net.wire.checksum import checksum, pseudo_header, with_checksum
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
+from . import ethernet, ipv4, ipv6
+from .checksum import checksum, pseudo_header, with_checksum
+from .malformed import Malformed
+from .membership import Address
 
 ALL_PIM_ROUTERS_V4 = IPv4Address("224.0.0.13")
 ALL_PIM_ROUTERS_V6 = IPv6Address("ff02::d")

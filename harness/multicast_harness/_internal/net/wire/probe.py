@@ -10,7 +10,7 @@ from __future__ import annotations
 import struct
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .malformed import Malformed
 
 MAGIC = b"mcHP"
 HEADER = struct.Struct("!4sHHI4x")

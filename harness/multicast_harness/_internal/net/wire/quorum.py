@@ -10,7 +10,7 @@ import struct
 from dataclasses import dataclass
 from enum import IntEnum
 
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .malformed import Malformed
 
 Ring = tuple[int, int]
 """A ring ID: the node ID of the representative and the sequence number."""

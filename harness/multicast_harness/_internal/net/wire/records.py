@@ -11,8 +11,8 @@ from collections.abc import Iterable
 from functools import lru_cache
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address, GroupRecord, RecordType
+from .malformed import Malformed
+from .membership import Address, GroupRecord, RecordType
 
 _HEAD = struct.Struct("!BBH")
 

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.net.wire.ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, HEADER, MAC_LENGTH
-from multicast_harness._internal.net.wire.ipv4 import address_of
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
+from .ethernet import ETHERTYPE_IPV4, ETHERTYPE_IPV6, HEADER, MAC_LENGTH
+from .ipv4 import address_of
+from .malformed import Malformed
+from .membership import Address
 
 _TTL_AT, _CHECKSUM_AT, _DESTINATION_AT = HEADER.size + 8, HEADER.size + 10, HEADER.size + 16
 _HOPS_AT, _DESTINATION6_AT = HEADER.size + 7, HEADER.size + 24

@@ -16,9 +16,9 @@ from dataclasses import dataclass
 from enum import IntEnum
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.wire import tlv
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
+from . import tlv
+from .malformed import Malformed
+from .membership import Address
 
 REQUEST = ord("Q")
 REPLY = ord("A")

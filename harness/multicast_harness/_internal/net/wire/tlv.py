@@ -9,7 +9,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.net.wire.malformed import Malformed
+from .malformed import Malformed
 
 _HEAD = struct.Struct("!HH")
 Option = tuple[int, bytes]

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import NamedTuple
 
-from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
+from .malformed import Malformed, UnknownType
 
 MAGIC = 0xC070
 VERSION = 3

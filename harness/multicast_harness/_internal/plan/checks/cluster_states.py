@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.checks.reports import bounds
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectCluster, Origin
-from multicast_harness._internal.plan.types.outages import is_running
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.sections.expectations import ClusterState
 from multicast_harness._internal.scenario.sections.fencing import PauseBounds
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.site.cluster import Transport
+from ..resolve.names import Loc
+from ..types.model import UNBOUNDED, ExpectCluster, Origin
+from ..types.outages import is_running
+from ..workloads.corosync import PlanCorosync
+from .reader import Reader
+from .reports import bounds
 
 
 class ClusterReader(Reader):

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.connections import PlanConnections
-from multicast_harness._internal.plan.types.model import ExpectConnections, Origin
 from multicast_harness._internal.scenario.sections.connections import Connects
+from ..resolve.names import Loc
+from ..types.connections import PlanConnections
+from ..types.model import ExpectConnections, Origin
+from .reader import Reader
 
 
 class ConnectionReader(Reader):

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.model import ExpectFound, Origin
-from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
 from multicast_harness._internal.scenario.sections.expectations import Found
+from ..resolve.names import Loc
+from ..types.model import ExpectFound, Origin
+from ..workloads.discovery import PlanDiscovery
+from .reader import Reader
 
 
 def discovery_deadline_s(tool: PlanDiscovery, hosts: tuple[str, ...], within_s: float) -> float:

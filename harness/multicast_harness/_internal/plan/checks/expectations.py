@@ -10,39 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TypeVar, assert_never
 
-from multicast_harness._internal.plan.checks.connections import ConnectionReader
-from multicast_harness._internal.plan.checks.programs import (
-    ProgramReader,
-    implicit_expectations,
-    program_window,
-)
-from multicast_harness._internal.plan.checks.queriers import QuerierReader
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.checks.reports import ReportReader
-from multicast_harness._internal.plan.checks.tables import TableReader
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.connections import PlanConnections
-from multicast_harness._internal.plan.types.model import (
-    ROUNDING,
-    UNBOUNDED,
-    Audience,
-    Cast,
-    Expectation,
-    ExpectDelivery,
-    ExpectHeal,
-    ExpectLoad,
-    ExpectMatrix,
-    ExpectSilence,
-    ExpectStop,
-    Origin,
-    PlanStream,
-    Subject,
-)
-from multicast_harness._internal.plan.types.outages import Outages
-from multicast_harness._internal.plan.types.programs import PlanProgram
-from multicast_harness._internal.plan.workloads.traffic import Streams
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.connections import Connects
 from multicast_harness._internal.scenario.sections.expectations import (
@@ -65,6 +32,35 @@ from multicast_harness._internal.scenario.sections.expectations import (
 from multicast_harness._internal.scenario.sections.expectations import Expectation as Written
 from multicast_harness._internal.scenario.sections.program_expectations import Exits, NeverPrints, Prints
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..resolve.times import TimeResolver
+from ..topology.network import PlannedNetwork
+from ..types.connections import PlanConnections
+from ..types.model import (
+    ROUNDING,
+    UNBOUNDED,
+    Audience,
+    Cast,
+    Expectation,
+    ExpectDelivery,
+    ExpectHeal,
+    ExpectLoad,
+    ExpectMatrix,
+    ExpectSilence,
+    ExpectStop,
+    Origin,
+    PlanStream,
+    Subject,
+)
+from ..types.outages import Outages
+from ..types.programs import PlanProgram
+from ..workloads.traffic import Streams
+from .connections import ConnectionReader
+from .programs import ProgramReader, implicit_expectations, program_window
+from .queriers import QuerierReader
+from .reader import Reader
+from .reports import ReportReader
+from .tables import TableReader
 
 DEFAULT_WINDOW_DATAGRAMS = 10
 """The number of datagrams per sender that are evaluated if an expectation has no end time."""
@@ -245,7 +241,7 @@ class Expectations:
             case Reports():
                 return reader(ReportReader).read(written, loc, where)
             case ClusterState():
-                from multicast_harness._internal.plan.checks.cluster_states import ClusterReader  # noqa: PLC0415  only needed for clusters
+                from .cluster_states import ClusterReader  # noqa: PLC0415  only needed for clusters
 
                 return reader(ClusterReader).read(written, loc, where)
             case Prints() | NeverPrints() | Exits():
@@ -256,7 +252,7 @@ class Expectations:
             case Connects():
                 return reader(ConnectionReader).read(written, loc, where, self.connections)
             case Found():
-                from multicast_harness._internal.plan.checks.discovered_nodes import DiscoveryReader  # noqa: PLC0415  only needed for discovery
+                from .discovered_nodes import DiscoveryReader  # noqa: PLC0415  only needed for discovery
 
                 return reader(DiscoveryReader).read(written, loc, where)
             case _:

@@ -4,12 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.types.model import ExpectProgram, Origin
-from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramCheck
-from multicast_harness._internal.plan.workloads.programs import hosts_of_program
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.program_expectations import (
     Exits,
@@ -18,6 +12,12 @@ from multicast_harness._internal.scenario.sections.program_expectations import (
     ProgramWindow,
 )
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import Loc
+from ..resolve.times import TimeResolver
+from ..types.model import ExpectProgram, Origin
+from ..types.programs import PlanProgram, ProgramCheck
+from ..workloads.programs import hosts_of_program
+from .reader import Reader
 
 _CHECKS = {Prints: ProgramCheck.PRINTS, NeverPrints: ProgramCheck.NEVER_PRINTS, Exits: ProgramCheck.EXITS}
 

@@ -6,14 +6,14 @@ from ipaddress import ip_address
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.checks.reports import bounds
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.topology.vlans import domains
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import ExpectQueries, ExpectTables, Origin
 from multicast_harness._internal.scenario.sections.expectations import Queries, RouterState
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import Loc
+from ..topology.vlans import domains
+from ..types.by_protocol import ByProtocol
+from ..types.model import ExpectQueries, ExpectTables, Origin
+from .reader import Reader
+from .reports import bounds
 
 _KEYS = {Dialect.IGMP: "querier", Dialect.MLD: "mld_querier"}
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.outages import Outages
-from multicast_harness._internal.plan.workloads.traffic import Streams
+from ..resolve.names import ErrorCollector, Names
+from ..resolve.times import TimeResolver
+from ..topology.network import PlannedNetwork
+from ..types.outages import Outages
+from ..workloads.traffic import Streams
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

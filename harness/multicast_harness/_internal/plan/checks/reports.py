@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectReport, Origin
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.tool_runs import ended_by_s
 from multicast_harness._internal.scenario.sections.expectations import Bounds, Loss, Reports
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import Loc
+from ..types.model import UNBOUNDED, ExpectReport, Origin
+from ..types.tools import PlanTool
+from ..workloads.tool_runs import ended_by_s
+from .reader import Reader
 
 _NEED_REQUESTS = ("loss", "duplicates", "first")
 """The statistics that are available only from probe tools that send requests."""

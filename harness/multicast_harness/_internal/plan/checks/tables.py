@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.checks.reader import Reader
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.topology.port_names import named_ports
-from multicast_harness._internal.plan.topology.vlans import one_domain
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import ExpectTables, Origin, PlanSwitch
 from multicast_harness._internal.scenario.sections.expectations import SwitchState
+from ..resolve.names import Loc
+from ..topology.port_names import named_ports
+from ..topology.vlans import one_domain
+from ..types.by_protocol import ByProtocol
+from ..types.model import ExpectTables, Origin, PlanSwitch
+from .reader import Reader
 
 _ROUTER_PORTS = ((Dialect.IGMP, "router_ports"), (Dialect.MLD, "mld_router_ports"))
 

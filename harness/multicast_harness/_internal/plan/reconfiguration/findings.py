@@ -6,13 +6,13 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.plan.plan_warnings import warnings_of
-from multicast_harness._internal.plan.reconfiguration.states import PlannedState
-from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
-from multicast_harness._internal.plan.settings.firewall import PlanWarning
-from multicast_harness._internal.plan.stand_ins import with_assumptions
-from multicast_harness._internal.plan.types.conditional import ConditionalAssumption
-from multicast_harness._internal.plan.types.model import Plan
+from ..plan_warnings import warnings_of
+from ..settings.firewall import PlanWarning
+from ..stand_ins import with_assumptions
+from ..types.conditional import ConditionalAssumption
+from ..types.model import Plan
+from .states import PlannedState
+from .union import NetworkUnion
 
 
 def with_findings(

@@ -10,14 +10,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.plan.resolve.addresses import pass_through_mac
-from multicast_harness._internal.plan.resolve.device_names import bond_name
-from multicast_harness._internal.plan.topology.bonds import HOST_PORT
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.by_protocol import NEITHER
-from multicast_harness._internal.plan.types.devices import End, PeerKind, PlanHost, PlanSwitch, Port
-from multicast_harness._internal.plan.types.live_ports import by_interface
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..resolve.addresses import pass_through_mac
+from ..resolve.device_names import bond_name
+from ..topology.bonds import HOST_PORT
+from ..topology.network import PlannedNetwork
+from ..types.by_protocol import NEITHER
+from ..types.devices import End, PeerKind, PlanHost, PlanSwitch, Port
+from ..types.live_ports import by_interface
 
 
 @dataclass(slots=True, kw_only=True)

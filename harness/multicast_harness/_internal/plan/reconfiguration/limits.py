@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Sequence
 
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.plan.resolve.device_names import is_cable
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.topology.ports import Place
-from multicast_harness._internal.plan.types.devices import PlanSwitch
-from multicast_harness._internal.plan.types.live_ports import address_only_interfaces, by_interface
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.network_changes import ValueChange, step_tree
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.links import SpanningTree
 from multicast_harness._internal.scenario.source import Mapping, Node, closest, find
+from ..resolve.device_names import is_cable
+from ..topology.network import PlannedNetwork
+from ..topology.ports import Place
+from ..types.devices import PlanSwitch
+from ..types.live_ports import address_only_interfaces, by_interface
 
 _FIXED_KEYS = frozenset({"profile", "emulated", "count", "real", "vlan_snooping", "vlan_aware", "bond"})
 """The switch settings that determine which devices a lab builds."""

@@ -8,28 +8,22 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.reconfiguration.states import PlannedState
-from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
-from multicast_harness._internal.plan.reconfiguration.wire_states import ImpairmentStore, PlugStates
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.loop_steps import LoopSteps
-from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
-from multicast_harness._internal.plan.topology.aggregates import Aggregates, Member
-from multicast_harness._internal.plan.topology.links import (
-    Cable,
-    Impairments,
-    describe_link,
-    host_cables,
-    link_cable,
-)
-from multicast_harness._internal.plan.topology.wires import Wire, WireKey
-from multicast_harness._internal.plan.types.actions import ActionKind
-from multicast_harness._internal.plan.types.devices import End, ImpairedEnd
-from multicast_harness._internal.plan.types.impairment import Impairment
-from multicast_harness._internal.plan.types.live_ports import LivePort, address_only_interfaces, by_interface
+from ..resolve.device_names import chassis_of
+from ..resolve.names import ErrorCollector, Loc
+from ..steps.cable_steps import LinkSteps
+from ..steps.changes import Change
+from ..steps.loop_steps import LoopSteps
+from ..steps.no_ops import NoOpDetector
+from ..topology.aggregates import Aggregates, Member
+from ..topology.links import Cable, Impairments, describe_link, host_cables, link_cable
+from ..topology.wires import Wire, WireKey
+from ..types.actions import ActionKind
+from ..types.devices import End, ImpairedEnd
+from ..types.impairment import Impairment
+from ..types.live_ports import LivePort, address_only_interfaces, by_interface
+from .states import PlannedState
+from .union import NetworkUnion
+from .wire_states import ImpairmentStore, PlugStates
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,22 +10,6 @@ from ipaddress import IPv4Address
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.plan.reconfiguration.limits import (
-    check_planned_change,
-    check_scenario,
-    check_written_change,
-)
-from multicast_harness._internal.plan.resolve.device_names import domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names, read_names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.topology.direct_cables import with_direct_cables
-from multicast_harness._internal.plan.topology.ipv6 import has_ipv6, with_ipv6
-from multicast_harness._internal.plan.topology.network import PlannedNetwork, plan_network
-from multicast_harness._internal.plan.topology.numbering import written_switch_addresses
-from multicast_harness._internal.plan.topology.port_model import PortModel, build_port_model
-from multicast_harness._internal.plan.topology.shared_numbers import PortNumbers, SharedNumbers
-from multicast_harness._internal.plan.topology.switch_ends import uses_vlans
-from multicast_harness._internal.plan.types.network_states import ChangedSetting, ConfigureStep
 from multicast_harness._internal.scenario.flow_style import flow
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.network_changes import (
@@ -38,6 +22,18 @@ from multicast_harness._internal.scenario.network_changes import (
     with_network,
 )
 from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, find, to_data
+from ..resolve.device_names import domain_name
+from ..resolve.names import ErrorCollector, Names, read_names
+from ..resolve.times import TimeResolver
+from ..topology.direct_cables import with_direct_cables
+from ..topology.ipv6 import has_ipv6, with_ipv6
+from ..topology.network import PlannedNetwork, plan_network
+from ..topology.numbering import written_switch_addresses
+from ..topology.port_model import PortModel, build_port_model
+from ..topology.shared_numbers import PortNumbers, SharedNumbers
+from ..topology.switch_ends import uses_vlans
+from ..types.network_states import ChangedSetting, ConfigureStep
+from .limits import check_planned_change, check_scenario, check_written_change
 
 _LINES = "lines"
 """The key under which a switch, VLAN or port lists the configuration lines of its settings."""

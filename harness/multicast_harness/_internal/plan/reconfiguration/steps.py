@@ -7,26 +7,22 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.reconfiguration.link_steps import ChangingLinkSteps
-from multicast_harness._internal.plan.reconfiguration.states import PlannedState
-from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.settings.behaviour import SwitchConfiguration
-from multicast_harness._internal.plan.steps.bond_actions import (
-    bond_actions,
-    carrier_failovers,
-    failover_actions,
-)
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.mii_monitor import CarrierChange
-from multicast_harness._internal.plan.steps.power_steps import PowerSteps
-from multicast_harness._internal.plan.steps.switch_steps import SwitchSteps
-from multicast_harness._internal.plan.steps.tree_actions import TreeActions
-from multicast_harness._internal.plan.topology.bonds import PlannedBond
-from multicast_harness._internal.plan.types.actions import Action, ActionKind
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.network_states import ConfigureStep
 from multicast_harness._internal.scenario.sections.configure import Configure
+from ..resolve.names import ErrorCollector, Loc
+from ..settings.behaviour import SwitchConfiguration
+from ..steps.bond_actions import bond_actions, carrier_failovers, failover_actions
+from ..steps.changes import Change
+from ..steps.mii_monitor import CarrierChange
+from ..steps.power_steps import PowerSteps
+from ..steps.switch_steps import SwitchSteps
+from ..steps.tree_actions import TreeActions
+from ..topology.bonds import PlannedBond
+from ..types.actions import Action, ActionKind
+from ..types.by_protocol import ByProtocol
+from ..types.network_states import ConfigureStep
+from .link_steps import ChangingLinkSteps
+from .states import PlannedState
+from .union import NetworkUnion
 
 _MAX_LISTED_SETTINGS = 4
 _TREE_SETTINGS = (

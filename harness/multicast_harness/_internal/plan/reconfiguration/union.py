@@ -9,16 +9,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.reconfiguration.host_devices import plan_host_devices
-from multicast_harness._internal.plan.reconfiguration.states import PlannedState, Transition
-from multicast_harness._internal.plan.topology.bonds import HOST_PORT
-from multicast_harness._internal.plan.topology.links import host_cable, link_cable
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.topology.ports import Place
-from multicast_harness._internal.plan.topology.spanning_tree import SpanningTree, TreeSettings
-from multicast_harness._internal.plan.types.devices import End, PlanHost, PlanLink, PlanSwitch, Port
-from multicast_harness._internal.plan.types.network_states import ConfigureStep, HostPlace, NetworkState
 from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
+from ..topology.bonds import HOST_PORT
+from ..topology.links import host_cable, link_cable
+from ..topology.network import PlannedNetwork
+from ..topology.ports import Place
+from ..topology.spanning_tree import SpanningTree, TreeSettings
+from ..types.devices import End, PlanHost, PlanLink, PlanSwitch, Port
+from ..types.network_states import ConfigureStep, HostPlace, NetworkState
+from .host_devices import plan_host_devices
+from .states import PlannedState, Transition
 
 
 class NetworkUnion:

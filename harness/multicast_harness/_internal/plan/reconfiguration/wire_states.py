@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.topology.aggregates import Aggregates
-from multicast_harness._internal.plan.topology.links import ActiveImpairment, Impairments
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.topology.wires import Wire, WireKey
-from multicast_harness._internal.plan.types.devices import End
+from ..topology.aggregates import Aggregates
+from ..topology.links import ActiveImpairment, Impairments
+from ..topology.network import PlannedNetwork
+from ..topology.wires import Wire, WireKey
+from ..types.devices import End
 
 _Held = tuple[ActiveImpairment, ...]
 _WireEnd = tuple[WireKey, int]

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from ipaddress import IPv6Address, IPv6Network
 
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
+from .addresses import mac_bytes
 
 _LINK_LOCAL = 0xFE80 << 112
 _UNIVERSAL_BIT = 0x02

@@ -11,12 +11,12 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.plan.resolve.device_names import domain_name, interface_name
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.network import MAX_NODES, Network
 from multicast_harness._internal.scenario.sections.switches import MAX_SWITCHES
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.scenario.values import split_vlan
+from .device_names import domain_name, interface_name
 
 RESERVED = frozenset({"all", "none", "members", "non-members", "router-ports"})
 """Keywords that have a special meaning in lists of node names."""

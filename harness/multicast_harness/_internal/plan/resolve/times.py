@@ -5,10 +5,10 @@ A time may be specified relative to a named timeline step.
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
 from multicast_harness._internal.scenario.fields import Moment
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from .names import ErrorCollector, Loc
 
 _DIGITS = 9
 """The number of decimal places to which sums of times are rounded, so that 0.1 s + 0.2 s equals 0.3 s."""

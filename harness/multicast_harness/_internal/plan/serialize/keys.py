@@ -13,17 +13,10 @@ from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import (
-    Action,
-    ExpectTables,
-    HostQuerier,
-    Plan,
-    PlanHost,
-    PlanSwitch,
-)
-from multicast_harness._internal.plan.types.optional import optional_defaults
-from multicast_harness._internal.plan.types.programs import PlanProgram
+from ..types.by_protocol import ByProtocol
+from ..types.model import Action, ExpectTables, HostQuerier, Plan, PlanHost, PlanSwitch
+from ..types.optional import optional_defaults
+from ..types.programs import PlanProgram
 
 _FORMER_FAILOVER = re.compile(r"fails over to (\S+), whose switch port does not carry the VLAN")
 """The text of an action in plans that were stored before ``Action.stranded_on`` existed."""

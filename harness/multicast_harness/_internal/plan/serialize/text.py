@@ -27,13 +27,13 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     TopologyChange,
 )
 from multicast_harness._internal.net.wire.dscp import format_dscp
-from multicast_harness._internal.plan.resolve.device_names import is_cable
-from multicast_harness._internal.plan.serialize.keys import to_keys
-from multicast_harness._internal.plan.settings.behaviour import describe_port_groups, describe_rate_limits
-from multicast_harness._internal.plan.topology.port_names import with_labels
-from multicast_harness._internal.plan.types.conditional import without_folder
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import (
+from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.device_names import is_cable
+from ..settings.behaviour import describe_port_groups, describe_rate_limits
+from ..topology.port_names import with_labels
+from ..types.conditional import without_folder
+from ..types.implementations import Made
+from ..types.model import (
     Cast,
     Expectation,
     PeerKind,
@@ -44,8 +44,8 @@ from multicast_harness._internal.plan.types.model import (
     PlanStream,
     PlanSwitch,
 )
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..types.tools import PlanTool
+from .keys import to_keys
 
 _LIMIT_ACTIONS = {
     GroupLimit.REFUSE: "then rejects new groups",
@@ -106,7 +106,7 @@ def _plain(value: Any) -> Any:
         case Assumption():
             plain = without_folder(value).as_data()
         case PlanTool():
-            from multicast_harness._internal.plan.serialize.tool_keys import tool_keys  # noqa: PLC0415  most plans have no tools
+            from .tool_keys import tool_keys  # noqa: PLC0415  most plans have no tools
 
             plain = {key: _plain(item) for key, item in tool_keys(value).items()}
         case _:

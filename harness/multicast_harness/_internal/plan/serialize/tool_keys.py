@@ -10,8 +10,8 @@ from dataclasses import fields
 from typing import Any
 
 from multicast_harness._internal.net.protocols.probes.omping_config import TransportMethod
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.tool_kinds import PLAN_CLASSES
+from ..types.tools import PlanTool
+from ..workloads.tool_kinds import PLAN_CLASSES
 
 COMMON_CLASS = "PlanTool"
 """The class name that is stored for every type of probe tool in the JSON representation that all

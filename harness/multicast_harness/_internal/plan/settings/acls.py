@@ -16,13 +16,13 @@ from multicast_harness._internal.net.protocols.firewall.conditions import Field,
 from multicast_harness._internal.net.protocols.firewall.packet import IGMP, UDP
 from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
 from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
-from multicast_harness._internal.plan.types.devices import PlanSwitch
-from multicast_harness._internal.plan.types.filtering import dropping_rule, query_packet, report_packet
-from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
 from multicast_harness._internal.scenario.sections.port_filters import AclEntry
 from multicast_harness._internal.site.access_lists import match_conditions
+from ..resolve.names import ErrorCollector, Loc
+from ..types.devices import PlanSwitch
+from ..types.filtering import dropping_rule, query_packet, report_packet
+from ..types.filters import FilterKind, FilterRule, SwitchFilter
+from .switch_entry import SwitchEntry
 
 _IPV4 = exactly(Field.VERSION, 4)
 _ONLY_IGMP = exactly(Field.PROTOCOL, IGMP)

@@ -30,11 +30,11 @@ from multicast_harness._internal.net.protocols.snooping_config import (
 )
 from multicast_harness._internal.net.protocols.storm_control import PortLimit
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.scenario.profiles import DataPlane, PlatformQuirks, Profile
 from multicast_harness._internal.scenario.sections.queriers import MldQuerier, Querier, QuerierTimes
 from multicast_harness._internal.scenario.sections.switches import MldSettings, SwitchSettings
 from multicast_harness._internal.scenario.source.duration import text as duration_text
+from ..resolve.addresses import mac_bytes
 
 Settings = SwitchSettings | MldSettings
 """The IGMP or MLD settings in a scenario file."""

@@ -25,14 +25,14 @@ from multicast_harness._internal.net.protocols.firewall.loading import load_doub
 from multicast_harness._internal.net.protocols.firewall.outcomes import BRIDGED_HOOKS, TooManyRulesError
 from multicast_harness._internal.net.protocols.firewall.packet import State
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.settings.firewall import read_firewall
-from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
-from multicast_harness._internal.plan.types.devices import PeerKind, PlanSwitch, Port
-from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.firewall import ForwardFirewall
 from multicast_harness._internal.secrets import redact
+from ..resolve.names import ErrorCollector
+from ..types.devices import PeerKind, PlanSwitch, Port
+from ..types.filters import FilterKind, FilterRule, SwitchFilter
+from .firewall import read_firewall
+from .switch_entry import SwitchEntry
 
 _Chains = tuple[tuple[str, tuple[FilterRule, ...]], ...]
 """The netfilter base chains that drop bridged packets, as pairs of hook name and filter rules."""

@@ -11,10 +11,10 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.host_config import HostConfig, IgnoredQuery
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.mld import ALL_NODES
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.settings.mld import MLD_VERSIONS
-from multicast_harness._internal.plan.types.devices import PlanHost
 from multicast_harness._internal.scenario.sections.hosts import EmulatedHost
+from ..resolve.addresses import mac_bytes
+from ..types.devices import PlanHost
+from .mld import MLD_VERSIONS
 
 _LINK_LOCAL_PREFIX = 64
 

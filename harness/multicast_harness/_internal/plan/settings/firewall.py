@@ -13,9 +13,9 @@ import re
 import shlex
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.types.model import FirewallCommand
 from multicast_harness._internal.scenario.sections.network import Firewall
+from ..resolve.names import ErrorCollector, Loc
+from ..types.model import FirewallCommand
 
 PlanWarning = tuple[Loc, str]
 """The location and message of a warning, for example about input that was corrected."""

@@ -17,9 +17,9 @@ from multicast_harness._internal.net.protocols.host_config import HostConfig
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import GroupLimit, HeaderCheck, SnoopingConfig
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.device_names import owner_of
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost, PlanStream, PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..resolve.device_names import owner_of
+from ..types.model import Cast, Plan, PlanHost, PlanStream, PlanSwitch
 
 UNSOLICITED_V2_S = 10.0
 UNSOLICITED_V3_S = 1.0
@@ -124,7 +124,7 @@ def _filters_reports(switch: PlanSwitch, host: PlanHost, group: Address) -> bool
         return None
     if host.port in blocked or not switch.filters:
         return host.port in blocked
-    from multicast_harness._internal.plan.types.filtering import dropped_reports  # noqa: PLC0415  rarely needed
+    from ..types.filtering import dropped_reports  # noqa: PLC0415  rarely needed
 
     return dropped_reports(switch, host, group)
 

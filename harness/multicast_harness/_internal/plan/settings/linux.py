@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.types.devices import HostCommand, HostFiles, PlanHost
 from multicast_harness._internal.scenario.sections.linux import LinuxState
 from multicast_harness._internal.scenario.sections.network import Nodes, Router
+from ..resolve.names import ErrorCollector, Loc
+from ..types.devices import HostCommand, HostFiles, PlanHost
 
 _CONFIGURATION_FILE = re.compile(
     r"/etc/(?:hosts|hostname|resolv\.conf|gai\.conf|(?:corosync|keepalived|cluster|pve)(?:/\w[\w.-]*)+)"

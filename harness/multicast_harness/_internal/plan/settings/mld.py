@@ -12,16 +12,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.addresses6 import link_local
-from multicast_harness._internal.plan.settings.behaviour import (
-    NO_ADDRESS,
-    NamedPorts,
-    SwitchConfiguration,
-    apply_settings,
-    factory_defaults,
-)
 from multicast_harness._internal.scenario.profiles import DataPlane, Profile
 from multicast_harness._internal.scenario.sections.switches import MldSettings
+from ..resolve.addresses6 import link_local
+from .behaviour import NO_ADDRESS, NamedPorts, SwitchConfiguration, apply_settings, factory_defaults
 
 MLD_VERSIONS: Mapping[int, int] = {1: 1, 2: 1, 3: 2}
 """Maps each IGMP version to the MLD version with the same messages (RFC 3810 section 1)."""

@@ -7,12 +7,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
-from multicast_harness._internal.plan.types.devices import PlanSwitch
-from multicast_harness._internal.plan.types.filters import FilterKind, SwitchFilter
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.switches import Switch
+from ..resolve.names import ErrorCollector
+from ..types.devices import PlanSwitch
+from ..types.filters import FilterKind, SwitchFilter
+from .switch_entry import SwitchEntry
 
 
 def apply_port_filters(
@@ -25,9 +25,9 @@ def apply_port_filters(
     if not any(_has_filters(entry.written) for entry in entries.values()):
         return switches
     # Most networks have no filters, and these modules load the firewall parsers.
-    from multicast_harness._internal.plan.settings.acls import AclPlanner  # noqa: PLC0415
-    from multicast_harness._internal.plan.settings.bridge_firewall import plan_bridge_firewalls  # noqa: PLC0415
-    from multicast_harness._internal.plan.settings.private_vlans import plan_private_vlans  # noqa: PLC0415
+    from .acls import AclPlanner  # noqa: PLC0415
+    from .bridge_firewall import plan_bridge_firewalls  # noqa: PLC0415
+    from .private_vlans import plan_private_vlans  # noqa: PLC0415
 
     acls = AclPlanner(errors)
     private = plan_private_vlans(switches, entries, errors)

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
-from multicast_harness._internal.plan.types.devices import PlanSwitch, Port
-from multicast_harness._internal.plan.types.filters import FilterKind, SwitchFilter
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.switches import Vlan
+from ..resolve.names import ErrorCollector
+from ..types.devices import PlanSwitch, Port
+from ..types.filters import FilterKind, SwitchFilter
+from .switch_entry import SwitchEntry
 
 
 def plan_private_vlans(

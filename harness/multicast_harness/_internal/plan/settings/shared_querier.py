@@ -11,13 +11,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.settings.behaviour import SwitchConfiguration
-from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.devices import PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.switches import SwitchSettings
+from ..resolve.names import ErrorCollector, Loc
+from ..types.by_protocol import ByProtocol
+from ..types.devices import PlanSwitch
+from .behaviour import SwitchConfiguration
+from .switch_entry import SwitchEntry
 
 _PER_VLAN_KEYS = frozenset({"static_groups"})
 """The switch settings that may differ per VLAN even on a Linux bridge whose VLANs share their

@@ -7,9 +7,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.plan.resolve.names import Loc
 from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
 from multicast_harness._internal.scenario.sections.switches import Switch
+from ..resolve.names import Loc
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.power_steps import PowerSteps
-from multicast_harness._internal.plan.types.connections import AddressMove
-from multicast_harness._internal.plan.types.model import ActionKind, PlanHost
 from multicast_harness._internal.scenario.sections.connections import MoveAddress
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.connections import AddressMove
+from ..types.model import ActionKind, PlanHost
+from .changes import Change
+from .power_steps import PowerSteps
 
 
 class AddressSteps:

@@ -11,14 +11,14 @@ import math
 from collections import deque
 from collections.abc import Iterable, Sequence
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.steps.frame_paths import FramePaths
-from multicast_harness._internal.plan.steps.mii_monitor import Failover, select_member
-from multicast_harness._internal.plan.topology.bonds import PlannedBond
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.model import Action, Cast, End, PlanStream
 from multicast_harness._internal.scenario.sections.bonds import ArpValidate
+from ..resolve.device_names import chassis_of
+from ..topology.bonds import PlannedBond
+from ..topology.network import PlannedNetwork
+from ..types.impairment import FrameKind
+from ..types.model import Action, Cast, End, PlanStream
+from .frame_paths import FramePaths
+from .mii_monitor import Failover, select_member
 
 _MISSED_MAX = 2
 """The number of intervals that the active member may stay silent. A backup member gets one more."""

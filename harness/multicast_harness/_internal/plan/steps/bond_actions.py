@@ -11,20 +11,15 @@ from dataclasses import replace
 from itertools import product
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.steps.mii_monitor import (
-    CarrierChange,
-    Failover,
-    mii_failovers,
-    select_member,
-)
-from multicast_harness._internal.plan.topology.aggregates import ARP_DETECTION_INTERVALS
-from multicast_harness._internal.plan.topology.bonds import PlannedBond
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.bonds import REPORTS_EVERY_S
-from multicast_harness._internal.plan.types.model import Action, ActionKind, End, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.network_states import ConfigureStep
+from ..resolve.device_names import chassis_of
+from ..resolve.names import ErrorCollector
+from ..topology.aggregates import ARP_DETECTION_INTERVALS
+from ..topology.bonds import PlannedBond
+from ..topology.network import PlannedNetwork
+from ..types.bonds import REPORTS_EVERY_S
+from ..types.model import Action, ActionKind, End, PlanHost, PlanStream
+from ..types.network_states import ConfigureStep
+from .mii_monitor import CarrierChange, Failover, mii_failovers, select_member
 
 _LINKS = {ActionKind.LINK_DOWN: False, ActionKind.LINK_UP: True}
 _ONLY_CARRIERS = "in a scenario with configure steps, the ARP monitor reacts only to the loss of a carrier"
@@ -75,7 +70,7 @@ def with_arp_monitors(
     if any(action.kind is ActionKind.RECONFIGURE for action in actions):
         errors.assume((*monitored[0].loc, "arp_interval"), AssumptionCode.ARP_MONITOR, _ONLY_CARRIERS)
         return actions
-    from multicast_harness._internal.plan.steps.arp_monitor import ArpMonitors  # noqa: PLC0415  few bonds use it
+    from .arp_monitor import ArpMonitors  # noqa: PLC0415  few bonds use it
 
     simulation = ArpMonitors(network, streams)
     simulation.run(actions, end_s)

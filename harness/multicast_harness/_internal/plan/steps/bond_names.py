@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from itertools import product
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, interface_name
-from multicast_harness._internal.plan.resolve.names import Names
-from multicast_harness._internal.plan.topology.links import Cable
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.model import PlanHost
+from ..resolve.device_names import chassis_of, interface_name
+from ..resolve.names import Names
+from ..topology.links import Cable
+from ..topology.network import PlannedNetwork
+from ..types.model import PlanHost
 
 LinkName = tuple[str, ...]
 

@@ -7,35 +7,27 @@ from dataclasses import replace
 from itertools import permutations
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.steps.bond_names import BondNames
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.link_power import LinkPower
-from multicast_harness._internal.plan.steps.loop_steps import LoopSteps
-from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
-from multicast_harness._internal.plan.steps.peer_links import PeerLinkFaults, mlag_pairs
-from multicast_harness._internal.plan.topology.aggregates import Aggregates, Member
-from multicast_harness._internal.plan.topology.cables import describe_loop
-from multicast_harness._internal.plan.topology.links import (
-    Cable,
-    Impairments,
-    describe_link,
-    host_cables,
-    link_cable,
-    physical,
-    resolve,
-)
-from multicast_harness._internal.plan.topology.loops import find_loops
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.topology.vlans import report_unknown_switch
-from multicast_harness._internal.plan.types.impairment import Impairment
-from multicast_harness._internal.plan.types.live_ports import address_only_interfaces
-from multicast_harness._internal.plan.types.model import ActionKind, End, ImpairedEnd
 from multicast_harness._internal.scenario.sections.bonds import BondMode, LacpRate
 from multicast_harness._internal.scenario.sections.links import CableDirection, Impair, Silence
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.unsupported import PARTITION
+from ..resolve.device_names import chassis_of, owner_of
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..topology.aggregates import Aggregates, Member
+from ..topology.cables import describe_loop
+from ..topology.links import Cable, Impairments, describe_link, host_cables, link_cable, physical, resolve
+from ..topology.loops import find_loops
+from ..topology.network import PlannedNetwork
+from ..topology.vlans import report_unknown_switch
+from ..types.impairment import Impairment
+from ..types.live_ports import address_only_interfaces
+from ..types.model import ActionKind, End, ImpairedEnd
+from .bond_names import BondNames
+from .changes import Change
+from .link_power import LinkPower
+from .loop_steps import LoopSteps
+from .no_ops import NoOpDetector
+from .peer_links import PeerLinkFaults, mlag_pairs
 
 _SWITCH_RATE = (
     "the switch is assumed to use the fast LACP rate too; with the slow rate, which is the usual default, it "

@@ -5,15 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.settings.behaviour import SwitchConfiguration
-from multicast_harness._internal.plan.types.actions import Storm
-from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
-from multicast_harness._internal.plan.types.connections import AddressMove
-from multicast_harness._internal.plan.types.devices import HostCommand, HostFiles
-from multicast_harness._internal.plan.types.live_ports import LivePort
-from multicast_harness._internal.plan.types.model import ActionKind, End, Forgery, ImpairedEnd, PlanSwitch
-from multicast_harness._internal.plan.types.partitions import Partition
-from multicast_harness._internal.plan.types.programs import ProgramControl
+from ..settings.behaviour import SwitchConfiguration
+from ..types.actions import Storm
+from ..types.by_protocol import NEITHER, ByProtocol
+from ..types.connections import AddressMove
+from ..types.devices import HostCommand, HostFiles
+from ..types.live_ports import LivePort
+from ..types.model import ActionKind, End, Forgery, ImpairedEnd, PlanSwitch
+from ..types.partitions import Partition
+from ..types.programs import ProgramControl
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.power_steps import PowerSteps
-from multicast_harness._internal.plan.types.devices import HostFiles, PlanHost
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.plan.types.outages import RESTART_S
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads import corosync_files
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.devices import HostFiles, PlanHost
+from ..types.implementations import Made
+from ..types.model import ActionKind
+from ..types.outages import RESTART_S
+from ..types.tools import PlanTool
+from ..workloads import corosync_files
+from ..workloads.corosync import PlanCorosync
+from ..workloads.corosync_fields import CONFIG_FILE
+from .changes import Change
+from .power_steps import PowerSteps
 
 
 class ClusterSteps:

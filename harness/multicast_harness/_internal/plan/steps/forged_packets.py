@@ -18,10 +18,6 @@ from multicast_harness._internal.net.wire.membership import (
 )
 from multicast_harness._internal.net.wire.mld import ALL_NODES
 from multicast_harness._internal.net.wire.pim import Hello, hello_frame
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.types.model import Forgery, PlanHost, PlanSwitch
 from multicast_harness._internal.scenario.sections.hosts import (
     Forge,
     ForgedFrame,
@@ -32,6 +28,10 @@ from multicast_harness._internal.scenario.sections.hosts import (
     ForgedReport,
 )
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.addresses import mac_bytes
+from ..resolve.names import ErrorCollector, Loc
+from ..resolve.times import TimeResolver
+from ..types.model import Forgery, PlanHost, PlanSwitch
 
 MAX_REPETITIONS = 10_000
 """The maximum number of times that a "forge" step can repeat.

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 from collections import defaultdict
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.plan.steps.mii_monitor import select_member
-from multicast_harness._internal.plan.topology.bonds import HOST_PORT
-from multicast_harness._internal.plan.topology.links import host_cable, link_cable
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.model import Action, ActionKind, End
+from ..resolve.device_names import chassis_of
+from ..resolve.reachability import breadth_first_search
+from ..topology.bonds import HOST_PORT
+from ..topology.links import host_cable, link_cable
+from ..topology.network import PlannedNetwork
+from ..types.impairment import FrameKind
+from ..types.model import Action, ActionKind, End
+from .mii_monitor import select_member
 
 
 class FramePaths:

@@ -13,17 +13,17 @@ from dataclasses import replace
 from typing import Any
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.device_names import interface_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.topology.bonds import PlannedBond
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.scenario.fields import Moment
 from multicast_harness._internal.scenario.model import Scenario
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.timeline import Membership, Step
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.device_names import interface_name
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..topology.bonds import PlannedBond
+from ..topology.network import PlannedNetwork
+from ..types.model import Cast, PlanHost, PlanStream
+from ..types.tools import PlanTool
 
 LINK_FIRST_S, JOINS_FIRST_S = 5.0, 3.0
 """The number of seconds before its start time at which a late-starting host brings its link up and joins its

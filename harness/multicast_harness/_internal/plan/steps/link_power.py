@@ -9,11 +9,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.topology.aggregates import Aggregate, Member
-from multicast_harness._internal.plan.topology.links import Cable, physical
-from multicast_harness._internal.plan.types.live_ports import LivePort
-from multicast_harness._internal.plan.types.model import End
+from ..resolve.device_names import chassis_of, owner_of
+from ..topology.aggregates import Aggregate, Member
+from ..topology.links import Cable, physical
+from ..types.live_ports import LivePort
+from ..types.model import End
 
 
 class LinkPower:

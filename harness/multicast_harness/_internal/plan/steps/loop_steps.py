@@ -10,24 +10,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.settings.firewall import PlanWarning
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.topology.cables import describe_loop
-from multicast_harness._internal.plan.topology.links import (
-    Cable,
-    Impairments,
-    describe_link,
-    host_cables,
-    link_cable,
-)
-from multicast_harness._internal.plan.topology.loops import find_loops
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.actions import ActionKind, Storm
-from multicast_harness._internal.plan.types.devices import End, PlanLink
-from multicast_harness._internal.plan.types.impairment import Impairment
+from ..resolve.device_names import chassis_of
+from ..resolve.names import ErrorCollector, Loc
+from ..resolve.reachability import adjacency_lists, breadth_first_search
+from ..settings.firewall import PlanWarning
+from ..topology.cables import describe_loop
+from ..topology.links import Cable, Impairments, describe_link, host_cables, link_cable
+from ..topology.loops import find_loops
+from ..topology.network import PlannedNetwork
+from ..types.actions import ActionKind, Storm
+from ..types.devices import End, PlanLink
+from ..types.impairment import Impairment
+from .changes import Change
 
 _RATE_BIT_S = 16_000.0
 """The rate of a storm in each direction in real time, which is at most 48 frames per second."""

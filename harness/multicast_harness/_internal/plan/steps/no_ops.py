@@ -6,11 +6,11 @@ from collections.abc import Iterable
 from functools import cached_property
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.settings.firewall import PlanWarning
-from multicast_harness._internal.plan.topology.links import Cable, describe_link, host_cable, link_cable
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.model import End
+from ..resolve.names import Loc
+from ..settings.firewall import PlanWarning
+from ..topology.links import Cable, describe_link, host_cable, link_cable
+from ..topology.network import PlannedNetwork
+from ..types.model import End
 
 
 class NoOpDetector:

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.types.model import ActionKind
-from multicast_harness._internal.plan.types.partitions import Partition
-from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.scenario.sections.partitions import PartitionSides
 from multicast_harness._internal.scenario.sections.timeline import Step
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.model import ActionKind
+from ..types.partitions import Partition
+from ..types.tools import PlanTool
+from .changes import Change
 
 
 class PartitionSteps:
@@ -129,7 +129,7 @@ class PartitionSteps:
         """Return the value of ``Partition.stand_in_ports``."""
         if written.protocol not in {"tcp", "udp"}:
             return ()
-        from multicast_harness._internal.plan.workloads.quorum_rules import stand_in_ports  # noqa: PLC0415  slow to import
+        from ..workloads.quorum_rules import stand_in_ports  # noqa: PLC0415  slow to import
 
         return stand_in_ports(self._tools, written.port if written.protocol == "tcp" else None)
 

@@ -7,11 +7,11 @@ link, which matters once that link is faulty and a member link is faulty too.
 from __future__ import annotations
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.topology.aggregates import Member
-from multicast_harness._internal.plan.topology.links import Cable
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
+from ..resolve.device_names import chassis_of
+from ..resolve.names import ErrorCollector, Loc
+from ..topology.aggregates import Member
+from ..topology.links import Cable
+from ..topology.network import PlannedNetwork
 
 _Pair = frozenset[str]
 

@@ -8,10 +8,10 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 
-from multicast_harness._internal.plan.steps.late_start import LINK_FIRST_S
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.actions import Action, ActionKind
-from multicast_harness._internal.plan.types.port_blocking import PortBlocker, has_port_delays
+from ..topology.network import PlannedNetwork
+from ..types.actions import Action, ActionKind
+from ..types.port_blocking import PortBlocker, has_port_delays
+from .late_start import LINK_FIRST_S
 
 
 def with_port_delays(actions: Sequence[Action], network: PlannedNetwork) -> Sequence[Action]:

@@ -10,14 +10,14 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.switch_steps import SwitchSteps
-from multicast_harness._internal.plan.topology.vlans import report_unknown_switch
-from multicast_harness._internal.plan.types.model import ActionKind
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..topology.vlans import report_unknown_switch
+from ..types.model import ActionKind
+from .cable_steps import LinkSteps
+from .changes import Change
+from .switch_steps import SwitchSteps
 
 SHUTDOWN_S = 2.0
 """The time that a host's links stay up after a shutdown, so that its programs can notify their peers."""

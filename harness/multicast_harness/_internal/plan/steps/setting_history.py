@@ -6,11 +6,11 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.names import Names
 from multicast_harness._internal.scenario.sections.configure import Configure
 from multicast_harness._internal.scenario.sections.switches import MldSettings, SwitchSettings
 from multicast_harness._internal.scenario.sections.timeline import SetSwitch
 from multicast_harness._internal.scenario.values import split_vlan
+from ..resolve.names import Names
 
 
 class SettingHistory:

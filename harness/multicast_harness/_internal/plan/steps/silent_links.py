@@ -8,16 +8,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.loop_steps import LoopSteps
-from multicast_harness._internal.plan.steps.tree_actions import TreeActions
-from multicast_harness._internal.plan.topology.links import link_cable
-from multicast_harness._internal.plan.topology.loops import find_loops
-from multicast_harness._internal.plan.topology.spanning_tree import TreeSettings
-from multicast_harness._internal.plan.types.devices import End, ImpairedEnd, PlanLink
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from multicast_harness._internal.scenario.sections.switch_tree import TreeMode
+from ..resolve.names import ErrorCollector, Loc
+from ..topology.links import link_cable
+from ..topology.loops import find_loops
+from ..topology.spanning_tree import TreeSettings
+from ..types.devices import End, ImpairedEnd, PlanLink
+from ..types.impairment import FrameKind, Impairment
+from .changes import Change
+from .loop_steps import LoopSteps
+from .tree_actions import TreeActions
 
 _BPDU_BYTES = 38
 """The size of a configuration BPDU with its LLC header."""

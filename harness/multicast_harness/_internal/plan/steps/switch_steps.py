@@ -7,31 +7,26 @@ applies from then on.
 from __future__ import annotations
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.settings.behaviour import (
-    NamedPorts,
-    SwitchConfiguration,
-    apply_settings,
-    describe_settings,
-)
-from multicast_harness._internal.plan.settings.mld import SHARED_SETTINGS_PLATFORMS, derive_mld_from_igmp
-from multicast_harness._internal.plan.settings.open_vswitch import NO_QUERIER, find_unsupported_settings
-from multicast_harness._internal.plan.settings.shared_querier import reject_per_vlan_settings
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
-from multicast_harness._internal.plan.steps.setting_history import SettingHistory
-from multicast_harness._internal.plan.steps.vlan_snooping import VlanSnoopingSteps
-from multicast_harness._internal.plan.topology.ipv6 import resolve_mld_settings
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.topology.port_names import ports_named_in, with_labels
-from multicast_harness._internal.plan.topology.vlans import domains
-from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
-from multicast_harness._internal.plan.types.model import ActionKind, PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.configure import Configure
 from multicast_harness._internal.scenario.sections.switches import MldSettings
 from multicast_harness._internal.scenario.sections.timeline import SetSwitch
+from ..resolve.device_names import chassis_of
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..settings.behaviour import NamedPorts, SwitchConfiguration, apply_settings, describe_settings
+from ..settings.mld import SHARED_SETTINGS_PLATFORMS, derive_mld_from_igmp
+from ..settings.open_vswitch import NO_QUERIER, find_unsupported_settings
+from ..settings.shared_querier import reject_per_vlan_settings
+from ..topology.ipv6 import resolve_mld_settings
+from ..topology.network import PlannedNetwork
+from ..topology.port_names import ports_named_in, with_labels
+from ..topology.vlans import domains
+from ..types.by_protocol import NEITHER, ByProtocol
+from ..types.model import ActionKind, PlanSwitch
+from .changes import Change
+from .no_ops import NoOpDetector
+from .setting_history import SettingHistory
+from .vlan_snooping import VlanSnoopingSteps
 
 _QUERIERS = {Dialect.IGMP: ("querier", "querier"), Dialect.MLD: ("MLD querier", "mld_querier")}
 """Maps each protocol to the display name of its querier and the scenario key for a host's querier."""

@@ -10,31 +10,6 @@ from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.settings.firewall import PlanWarning
-from multicast_harness._internal.plan.settings.linux import read_linux
-from multicast_harness._internal.plan.steps.address_steps import AddressSteps
-from multicast_harness._internal.plan.steps.bond_actions import bond_actions
-from multicast_harness._internal.plan.steps.cable_steps import LinkSteps
-from multicast_harness._internal.plan.steps.changes import Change
-from multicast_harness._internal.plan.steps.forged_packets import Devices, macs, read_forge
-from multicast_harness._internal.plan.steps.late_start import StartupStep
-from multicast_harness._internal.plan.steps.no_ops import NoOpDetector
-from multicast_harness._internal.plan.steps.partition_steps import PartitionSteps
-from multicast_harness._internal.plan.steps.port_actions import with_port_delays
-from multicast_harness._internal.plan.steps.power_steps import POWER_ACTIONS, PowerSteps, halting_steps
-from multicast_harness._internal.plan.steps.silent_links import SilentLinks
-from multicast_harness._internal.plan.steps.switch_steps import SwitchSteps
-from multicast_harness._internal.plan.steps.tree_actions import TreeActions
-from multicast_harness._internal.plan.topology.links import Cable, expand_flap
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.topology.vlans import domains
-from multicast_harness._internal.plan.types.actions import COROSYNC_ACTIONS
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast
-from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramControl, ProgramOperation
-from multicast_harness._internal.plan.workloads.programs import hosts_of_program
-from multicast_harness._internal.plan.workloads.traffic import Streams
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.connections import MoveAddress
 from multicast_harness._internal.scenario.sections.hosts import Forge
@@ -45,11 +20,36 @@ from multicast_harness._internal.scenario.sections.programs import ProgramTarget
 from multicast_harness._internal.scenario.sections.switch_tree import TreeMode
 from multicast_harness._internal.scenario.sections.timeline import Membership, SetSwitch, Step
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..resolve.times import TimeResolver
+from ..settings.firewall import PlanWarning
+from ..settings.linux import read_linux
+from ..topology.links import Cable, expand_flap
+from ..topology.network import PlannedNetwork
+from ..topology.vlans import domains
+from ..types.actions import COROSYNC_ACTIONS
+from ..types.model import Action, ActionKind, Cast
+from ..types.programs import PlanProgram, ProgramControl, ProgramOperation
+from ..workloads.programs import hosts_of_program
+from ..workloads.traffic import Streams
+from .address_steps import AddressSteps
+from .bond_actions import bond_actions
+from .cable_steps import LinkSteps
+from .changes import Change
+from .forged_packets import Devices, macs, read_forge
+from .late_start import StartupStep
+from .no_ops import NoOpDetector
+from .partition_steps import PartitionSteps
+from .port_actions import with_port_delays
+from .power_steps import POWER_ACTIONS, PowerSteps, halting_steps
+from .silent_links import SilentLinks
+from .switch_steps import SwitchSteps
+from .tree_actions import TreeActions
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.reconfiguration.steps import ConfigureSteps
-    from multicast_harness._internal.plan.reconfiguration.union import NetworkUnion
-    from multicast_harness._internal.plan.steps.cluster_steps import ClusterSteps
+    from ..reconfiguration.steps import ConfigureSteps
+    from ..reconfiguration.union import NetworkUnion
+    from .cluster_steps import ClusterSteps
 
 _RAPID_CONVERGENCE = "RSTP is assumed to converge immediately, but real switches can need several seconds"
 
@@ -106,8 +106,8 @@ class Timeline:
 
     def _follow_states(self, union: NetworkUnion) -> None:
         """Create the step resolvers of a network that ``configure`` steps change."""
-        from multicast_harness._internal.plan.reconfiguration.link_steps import ChangingLinkSteps  # noqa: PLC0415  most scenarios have no such steps
-        from multicast_harness._internal.plan.reconfiguration.steps import ConfigureSteps  # noqa: PLC0415
+        from ..reconfiguration.link_steps import ChangingLinkSteps  # noqa: PLC0415  most scenarios have no such steps
+        from ..reconfiguration.steps import ConfigureSteps  # noqa: PLC0415
 
         self._cables = links = ChangingLinkSteps(union, self._idle, self._mistakes)
         self._power = PowerSteps(self._names, links, self._switches, self._mistakes)
@@ -185,7 +185,7 @@ class Timeline:
 
     @cached_property
     def _clusters(self) -> ClusterSteps:
-        from multicast_harness._internal.plan.steps.cluster_steps import ClusterSteps  # noqa: PLC0415  most scenarios have no cluster
+        from .cluster_steps import ClusterSteps  # noqa: PLC0415  most scenarios have no cluster
 
         return ClusterSteps(
             self._names, self._network.hosts, self._streams.tools, self._power, self._mistakes

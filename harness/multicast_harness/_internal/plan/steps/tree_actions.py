@@ -6,12 +6,12 @@ import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.topology.links import Cable, describe_link, link_cable
-from multicast_harness._internal.plan.topology.spanning_tree import Change, SpanningTree, TreeSettings
-from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX, PortBlock, notify_switches
-from multicast_harness._internal.plan.types.model import Action, ActionKind, End, PlanLink
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.device_names import chassis_of
+from ..topology.links import Cable, describe_link, link_cable
+from ..topology.spanning_tree import Change, SpanningTree, TreeSettings
+from ..types.actions import SPANNING_TREE_PREFIX, PortBlock, notify_switches
+from ..types.model import Action, ActionKind, End, PlanLink
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, MutableMapping
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.settings.behaviour import SwitchConfiguration, factory_defaults
-from multicast_harness._internal.plan.settings.mld import derive_mld_from_igmp
-from multicast_harness._internal.plan.settings.shared_querier import describe_shared, with_context
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.model import PlanSwitch
 from multicast_harness._internal.scenario.profiles import load
+from ..resolve.names import ErrorCollector, Loc
+from ..settings.behaviour import SwitchConfiguration, factory_defaults
+from ..settings.mld import derive_mld_from_igmp
+from ..settings.shared_querier import describe_shared, with_context
+from ..types.by_protocol import ByProtocol
+from ..types.model import PlanSwitch
 
 _Configured = ByProtocol[SwitchConfiguration]
 

@@ -18,11 +18,11 @@ from multicast_harness._internal.net.protocols.link_aggregation import (
     WAIT_WHILE_S,
     HashPolicy,
 )
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.devices import End, PlanSwitch
-from multicast_harness._internal.plan.types.impairment import OneCable
 from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import Loc
+from ..types.devices import End, PlanSwitch
+from ..types.impairment import OneCable
 
 LACP_TIMEOUTS_S = {LacpRate.FAST: FAST_TIMEOUT_S, LacpRate.SLOW: SLOW_TIMEOUT_S}
 _CARRIER_DETECTION_S = 0.1

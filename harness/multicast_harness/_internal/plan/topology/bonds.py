@@ -12,19 +12,19 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.plan.resolve import addresses
-from multicast_harness._internal.plan.resolve.device_names import bond_name, chassis_of, domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.topology.aggregates import Aggregate
-from multicast_harness._internal.plan.topology.cables import PortRequest, read_end
-from multicast_harness._internal.plan.topology.numbered_device import Device
-from multicast_harness._internal.plan.topology.vlans import access
-from multicast_harness._internal.plan.types.bonds import BondOptions, PlanBond
-from multicast_harness._internal.plan.types.by_protocol import NEITHER
-from multicast_harness._internal.plan.types.devices import End, PeerKind, PlanLink, PlanSwitch, Port
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.bonds import Bond, LacpRate
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve import addresses
+from ..resolve.device_names import bond_name, chassis_of, domain_name
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.bonds import BondOptions, PlanBond
+from ..types.by_protocol import NEITHER
+from ..types.devices import End, PeerKind, PlanLink, PlanSwitch, Port
+from .aggregates import Aggregate
+from .cables import PortRequest, read_end
+from .numbered_device import Device
+from .vlans import access
 
 HOST_PORT = "bond0"
 """The name of the node-facing interface of a bond device. Programs on the node use this interface."""

@@ -10,12 +10,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.topology.port_channels import LogicalLink
-from multicast_harness._internal.plan.topology.switch_ends import Chassis, Fault, HostEnd, SwitchEnd
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
 from multicast_harness._internal.scenario.sections.switch_ports import DEFAULT_VLAN
 from multicast_harness._internal.scenario.sections.switches import SwitchSettings
 from multicast_harness._internal.site.link_rules import UNTAGGED
+from ..types.disconnections import DisconnectionKind
+from .port_channels import LogicalLink
+from .switch_ends import Chassis, Fault, HostEnd, SwitchEnd
 
 Domain = tuple[Chassis, int | None]
 """A broadcast domain, as a pair of switch and VLAN ID. The VLAN ID is None for a switch without VLANs."""

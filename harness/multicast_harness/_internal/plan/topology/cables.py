@@ -8,15 +8,11 @@ from dataclasses import dataclass
 from itertools import cycle, pairwise, product
 from typing import assert_never
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.topology.vlans import (
-    VlanLink,
-    report_unknown_switch,
-    resolve_vlan_links,
-)
 from multicast_harness._internal.scenario.sections import network as written
+from ..resolve.device_names import chassis_of
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..resolve.reachability import adjacency_lists, breadth_first_search
+from .vlans import VlanLink, report_unknown_switch, resolve_vlan_links
 
 Place = tuple[str, int | None]
 """The point at which a link attaches to a switch, as a (name, port number) pair.

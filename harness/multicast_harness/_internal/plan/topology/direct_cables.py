@@ -10,17 +10,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.device_names import cable_name, interface_name, is_cable
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names, read_names
-from multicast_harness._internal.plan.topology.cables import laid_out
-from multicast_harness._internal.plan.topology.interfaces import NodeInterface, list_node_interfaces
-from multicast_harness._internal.plan.topology.links import host_cable
-from multicast_harness._internal.plan.types.model import ActionKind, End, Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.links import CableDirection, Flap, SpanningTree
 from multicast_harness._internal.scenario.sections.network import Layout, Network, Nodes
 from multicast_harness._internal.scenario.sections.switches import Switch
 from multicast_harness._internal.scenario.sections.timeline import Step
+from ..resolve.device_names import cable_name, interface_name, is_cable
+from ..resolve.names import ErrorCollector, Names, read_names
+from ..types.model import ActionKind, End, Plan
+from .cables import laid_out
+from .interfaces import NodeInterface, list_node_interfaces
+from .links import host_cable
 
 _Cable = tuple[NodeInterface, NodeInterface]
 

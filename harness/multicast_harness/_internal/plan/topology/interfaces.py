@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.plan.resolve.device_names import interface_name
-from multicast_harness._internal.plan.resolve.names import Loc, Names
 from multicast_harness._internal.scenario.sections.network import Network, Nodes, Plugged
+from ..resolve.device_names import interface_name
+from ..resolve.names import Loc, Names
 
 _ETH0 = "eth0"
 

@@ -12,18 +12,6 @@ from ipaddress import IPv6Address
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.ipv6 import MIN_MTU
-from multicast_harness._internal.plan.resolve.addresses6 import link_local, node6, router6, usable6
-from multicast_harness._internal.plan.resolve.device_names import domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.settings.behaviour import SwitchConfiguration, router_querier
-from multicast_harness._internal.plan.settings.emulated_hosts import emulated_mld
-from multicast_harness._internal.plan.settings.mld import apply_mld_settings, mld_factory_defaults
-from multicast_harness._internal.plan.topology.interfaces import list_node_interfaces
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.topology.port_names import ports_named_in
-from multicast_harness._internal.plan.topology.routers import list_router_interfaces
-from multicast_harness._internal.plan.topology.vlans import settings_of
-from multicast_harness._internal.plan.types.model import HostQuerier, PeerKind, PlanHost, PlanSwitch
 from multicast_harness._internal.scenario.model import Scenario
 from multicast_harness._internal.scenario.profiles import Profile, load
 from multicast_harness._internal.scenario.sections.expectations import (
@@ -37,6 +25,18 @@ from multicast_harness._internal.scenario.sections.queriers import MldQuerier
 from multicast_harness._internal.scenario.sections.switches import MldSettings, Switch, SwitchSettings, Vlan
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.sections.traffic import version_of
+from ..resolve.addresses6 import link_local, node6, router6, usable6
+from ..resolve.device_names import domain_name
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..settings.behaviour import SwitchConfiguration, router_querier
+from ..settings.emulated_hosts import emulated_mld
+from ..settings.mld import apply_mld_settings, mld_factory_defaults
+from ..types.model import HostQuerier, PeerKind, PlanHost, PlanSwitch
+from .interfaces import list_node_interfaces
+from .network import PlannedNetwork
+from .port_names import ports_named_in
+from .routers import list_router_interfaces
+from .vlans import settings_of
 
 
 def has_ipv6(scenario: Scenario) -> bool:

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.topology.broadcast_domains import Crossing, Domain, attach_host
-from multicast_harness._internal.plan.topology.port_channels import LogicalLink
-from multicast_harness._internal.plan.topology.port_model import PortModel
-from multicast_harness._internal.plan.topology.switch_ends import Fault, HostEnd, SwitchEnd
-from multicast_harness._internal.plan.types.disconnections import Disconnection, DisconnectionKind
 from multicast_harness._internal.site.link_rules import is_native_mismatch
+from ..resolve.device_names import domain_name
+from ..resolve.names import ErrorCollector
+from ..types.disconnections import Disconnection, DisconnectionKind
+from .broadcast_domains import Crossing, Domain, attach_host
+from .port_channels import LogicalLink
+from .port_model import PortModel
+from .switch_ends import Fault, HostEnd, SwitchEnd
 
 _ONE_WAY = (
     "a VLAN that is tagged at only one end of a link is treated as disconnected, but the tagged frames may "

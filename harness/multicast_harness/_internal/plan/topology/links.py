@@ -9,16 +9,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, interface_name, owner_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.topology.aggregates import Aggregates
-from multicast_harness._internal.plan.topology.bonds import PlannedBond
-from multicast_harness._internal.plan.types.devices import MemberState
-from multicast_harness._internal.plan.types.impairment import QUEUE_BYTES, FrameKind, Impairment, OneCable
-from multicast_harness._internal.plan.types.model import End, ImpairedEnd, PlanHost, PlanLink
 from multicast_harness._internal.scenario.sections import links as written
 from multicast_harness._internal.scenario.sections.network import Link, Network
 from multicast_harness._internal.scenario.sections.timeline import Step
+from ..resolve.device_names import chassis_of, interface_name, owner_of
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.devices import MemberState
+from ..types.impairment import QUEUE_BYTES, FrameKind, Impairment, OneCable
+from ..types.model import End, ImpairedEnd, PlanHost, PlanLink
+from .aggregates import Aggregates
+from .bonds import PlannedBond
 
 Cable = tuple[End, End]
 """The two ends of a link. A link that carries several VLANs has a separate pair of ends for each VLAN."""

@@ -11,12 +11,6 @@ from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names
-from multicast_harness._internal.plan.topology.broadcast_domains import Domain, attach_host
-from multicast_harness._internal.plan.topology.interfaces import NodeInterface, list_node_interfaces
-from multicast_harness._internal.plan.topology.physical_links import PhysicalLink
-from multicast_harness._internal.plan.topology.port_channels import LogicalLink, channel_mode
-from multicast_harness._internal.plan.topology.switch_ends import Chassis, HostEnd, SwitchEnd
 from multicast_harness._internal.scenario.model import Scenario
 from multicast_harness._internal.scenario.sections.bonds import LacpRate
 from multicast_harness._internal.scenario.sections.links import SpanningTree
@@ -24,6 +18,12 @@ from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN
 from multicast_harness._internal.scenario.sections.switch_tree import host_port_delay_s
 from multicast_harness._internal.site.link_rules import UNTAGGED
+from ..resolve.names import ErrorCollector, Names
+from .broadcast_domains import Domain, attach_host
+from .interfaces import NodeInterface, list_node_interfaces
+from .physical_links import PhysicalLink
+from .port_channels import LogicalLink, channel_mode
+from .switch_ends import Chassis, HostEnd, SwitchEnd
 
 _HASH = "{} distributes frames with the layer2+3 hash of Linux, but a real switch may use a different hash"
 _MLAG = (

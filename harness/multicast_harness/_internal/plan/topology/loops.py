@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.plan.topology.cables import path
-from multicast_harness._internal.plan.types.devices import PlanLink
+from ..types.devices import PlanLink
+from .cables import path
 
 
 def find_loops(links: Iterable[PlanLink]) -> dict[PlanLink, tuple[str, ...]]:

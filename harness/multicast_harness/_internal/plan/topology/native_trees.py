@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.resolve.device_names import is_cable
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.topology.network import PlannedNetwork
-from multicast_harness._internal.plan.types.devices import PeerKind, PlanSwitch
-from multicast_harness._internal.plan.types.native_tree import NativeTree
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.links import SpanningTree
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode
 from multicast_harness._internal.scenario.sections.switches import Switch
+from ..resolve.device_names import is_cable
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.devices import PeerKind, PlanSwitch
+from ..types.native_tree import NativeTree
+from .network import PlannedNetwork
 
 _LOC: Loc = ("network", "spanning_tree", "native")
 _ROOT_PRIORITY, _DEFAULT_PRIORITY = 4096, 32768

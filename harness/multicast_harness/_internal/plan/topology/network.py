@@ -10,9 +10,14 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.settings.behaviour import (
+from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
+from multicast_harness._internal.scenario.sections.links import SpanningTree as WrittenTree
+from multicast_harness._internal.scenario.sections.network import Network, Nodes, Plugged, Router
+from multicast_harness._internal.scenario.sections.queriers import Querier
+from multicast_harness._internal.scenario.sections.switches import Switch, SwitchSettings
+from ..resolve.device_names import chassis_of, domain_name
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..settings.behaviour import (
     NO_ADDRESS,
     NamedPorts,
     SwitchConfiguration,
@@ -20,32 +25,16 @@ from multicast_harness._internal.plan.settings.behaviour import (
     factory_defaults,
     router_querier,
 )
-from multicast_harness._internal.plan.settings.emulated_hosts import emulated
-from multicast_harness._internal.plan.settings.firewall import PlanWarning, read_firewall
-from multicast_harness._internal.plan.settings.linux import with_linux
-from multicast_harness._internal.plan.settings.open_vswitch import find_unsupported_settings
-from multicast_harness._internal.plan.settings.port_filters import apply_port_filters
-from multicast_harness._internal.plan.settings.shared_querier import apply_shared_queriers, with_shared_state
-from multicast_harness._internal.plan.settings.switch_entry import SwitchEntry
-from multicast_harness._internal.plan.topology.aggregates import (
-    Aggregate,
-    describe_bond,
-    with_negotiation_times,
-)
-from multicast_harness._internal.plan.topology.bonds import PlannedBond
-from multicast_harness._internal.plan.topology.links import host_cable, impaired_at_start, link_cable
-from multicast_harness._internal.plan.topology.loops import find_loops
-from multicast_harness._internal.plan.topology.numbered_device import Device
-from multicast_harness._internal.plan.topology.numbering import NumberedDevices, number_devices
-from multicast_harness._internal.plan.topology.port_delays import PortDelays
-from multicast_harness._internal.plan.topology.port_names import ports_named_in
-from multicast_harness._internal.plan.topology.ports import Place, Wiring, assign_ports, ports_of_switches
-from multicast_harness._internal.plan.topology.routers import plan_routes
-from multicast_harness._internal.plan.topology.spanning_tree import SpanningTree, TreeSettings
-from multicast_harness._internal.plan.topology.vlans import is_svi_down, settings_of
-from multicast_harness._internal.plan.types.by_protocol import ByProtocol
-from multicast_harness._internal.plan.types.live_ports import with_adapter_names
-from multicast_harness._internal.plan.types.model import (
+from ..settings.emulated_hosts import emulated
+from ..settings.firewall import PlanWarning, read_firewall
+from ..settings.linux import with_linux
+from ..settings.open_vswitch import find_unsupported_settings
+from ..settings.port_filters import apply_port_filters
+from ..settings.shared_querier import apply_shared_queriers, with_shared_state
+from ..settings.switch_entry import SwitchEntry
+from ..types.by_protocol import ByProtocol
+from ..types.live_ports import with_adapter_names
+from ..types.model import (
     End,
     FirewallCommand,
     HostQuerier,
@@ -56,15 +45,22 @@ from multicast_harness._internal.plan.types.model import (
     PlanSwitch,
     Port,
 )
-from multicast_harness._internal.plan.types.routing import PlanRoute
-from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
-from multicast_harness._internal.scenario.sections.links import SpanningTree as WrittenTree
-from multicast_harness._internal.scenario.sections.network import Network, Nodes, Plugged, Router
-from multicast_harness._internal.scenario.sections.queriers import Querier
-from multicast_harness._internal.scenario.sections.switches import Switch, SwitchSettings
+from ..types.routing import PlanRoute
+from .aggregates import Aggregate, describe_bond, with_negotiation_times
+from .bonds import PlannedBond
+from .links import host_cable, impaired_at_start, link_cable
+from .loops import find_loops
+from .numbered_device import Device
+from .numbering import NumberedDevices, number_devices
+from .port_delays import PortDelays
+from .port_names import ports_named_in
+from .ports import Place, Wiring, assign_ports, ports_of_switches
+from .routers import plan_routes
+from .spanning_tree import SpanningTree, TreeSettings
+from .vlans import is_svi_down, settings_of
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.topology.port_model import PortModel
+    from .port_model import PortModel
 
 _STRICT = 1
 """The rp_filter value for strict mode (RFC 3704 section 2.2)."""
@@ -222,7 +218,7 @@ def _wire(
     if model is None:
         places, links, bonds = assign_ports(network, names, devices, mistakes)
         return Wiring(places=places, links=list(links), bonds=list(bonds))
-    from multicast_harness._internal.plan.topology.port_wiring import wire_ports  # noqa: PLC0415  most files have no named ports
+    from .port_wiring import wire_ports  # noqa: PLC0415  most files have no named ports
 
     return wire_ports(model, devices, network.mtu, mistakes)
 

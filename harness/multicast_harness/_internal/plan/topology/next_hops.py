@@ -12,8 +12,8 @@ from functools import cached_property
 from ipaddress import IPv4Network
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.types.devices import PlanHost, PlanLink, PlanSwitch
+from ..resolve.reachability import adjacency_lists, breadth_first_search
+from ..types.devices import PlanHost, PlanLink, PlanSwitch
 
 
 class NextHops:

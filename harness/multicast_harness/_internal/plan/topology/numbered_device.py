@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.plan.resolve.names import Loc
+from ..resolve.names import Loc
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

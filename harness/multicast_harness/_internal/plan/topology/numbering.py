@@ -7,18 +7,18 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv4Network
 from itertools import chain, islice, takewhile
 
-from multicast_harness._internal.plan.resolve import addresses
-from multicast_harness._internal.plan.resolve.addresses import AddressPlan
-from multicast_harness._internal.plan.resolve.device_names import domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names
-from multicast_harness._internal.plan.topology.interfaces import list_node_interfaces
-from multicast_harness._internal.plan.topology.numbered_device import Device
-from multicast_harness._internal.plan.topology.routers import list_router_interfaces
-from multicast_harness._internal.plan.topology.shared_numbers import SharedNumbers
-from multicast_harness._internal.plan.topology.subnets import find_subnets, longest_match, with_prefix_length
-from multicast_harness._internal.plan.topology.vlans import written_address
 from multicast_harness._internal.scenario.sections.network import Network, Nodes, Router
 from multicast_harness._internal.scenario.sections.switches import Switch
+from ..resolve import addresses
+from ..resolve.addresses import AddressPlan
+from ..resolve.device_names import domain_name
+from ..resolve.names import ErrorCollector, Names
+from .interfaces import list_node_interfaces
+from .numbered_device import Device
+from .routers import list_router_interfaces
+from .shared_numbers import SharedNumbers
+from .subnets import find_subnets, longest_match, with_prefix_length
+from .vlans import written_address
 
 _SPARE_ADDRESSES = IPv4Network("198.18.0.0/15")
 """The address range for switches that do not fit in the scenario's subnet.

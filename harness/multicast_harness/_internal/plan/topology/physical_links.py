@@ -9,18 +9,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import bond_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.topology.cables import check_single_attachment, laid_out, read_end
-from multicast_harness._internal.plan.topology.interfaces import list_node_interfaces
-from multicast_harness._internal.plan.topology.routers import list_router_interfaces
-from multicast_harness._internal.plan.topology.switch_ends import Chassis, HostEnd, SwitchEnd
-from multicast_harness._internal.plan.topology.vlans import access, resolve_vlan_links
 from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode
 from multicast_harness._internal.scenario.sections.network import Layout, Link, Network, Nodes, Router
 from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN, SwitchPort
 from multicast_harness._internal.scenario.values import split_vlan
 from multicast_harness._internal.site.link_rules import UNTAGGED
+from ..resolve.device_names import bond_name
+from ..resolve.names import ErrorCollector, Loc, Names
+from .cables import check_single_attachment, laid_out, read_end
+from .interfaces import list_node_interfaces
+from .routers import list_router_interfaces
+from .switch_ends import Chassis, HostEnd, SwitchEnd
+from .vlans import access, resolve_vlan_links
 
 _ACCESS_PORT = SwitchPort.model_construct()
 

@@ -11,11 +11,11 @@ from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.topology.physical_links import PhysicalLink
-from multicast_harness._internal.plan.topology.switch_ends import Chassis, Fault, HostEnd, SwitchEnd
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
 from multicast_harness._internal.site.link_rules import UNTAGGED, is_lacp_mismatch, lacks_lacp_partner
+from ..resolve.names import ErrorCollector
+from ..types.disconnections import DisconnectionKind
+from .physical_links import PhysicalLink
+from .switch_ends import Chassis, Fault, HostEnd, SwitchEnd
 
 AnyEnd = SwitchEnd | HostEnd
 _NO_FALLBACK = (

@@ -6,14 +6,6 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.plan.topology.bonds import HOST_PORT
-from multicast_harness._internal.plan.topology.numbering import NumberedDevices
-from multicast_harness._internal.plan.topology.ports import Place, Wiring
-from multicast_harness._internal.plan.topology.spanning_tree import TreeSettings
-from multicast_harness._internal.plan.types.devices import PeerKind, PlanSwitch, Port, PortDelay
 from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
 from multicast_harness._internal.scenario.sections.switch_tree import (
     SwitchTree,
@@ -21,6 +13,14 @@ from multicast_harness._internal.scenario.sections.switch_tree import (
     host_port_delay_s,
     link_port_delay_s,
 )
+from ..resolve.device_names import chassis_of
+from ..resolve.names import ErrorCollector, Loc
+from ..resolve.reachability import breadth_first_search
+from ..types.devices import PeerKind, PlanSwitch, Port, PortDelay
+from .bonds import HOST_PORT
+from .numbering import NumberedDevices
+from .ports import Place, Wiring
+from .spanning_tree import TreeSettings
 
 
 class PortDelays:

@@ -10,13 +10,6 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Names
-from multicast_harness._internal.plan.topology.broadcast_domains import Domain, DomainGraph, attach_host
-from multicast_harness._internal.plan.topology.live_links import LiveGroup, LiveLinkFinder
-from multicast_harness._internal.plan.topology.physical_links import LinkReader, PhysicalLink
-from multicast_harness._internal.plan.topology.port_channels import LogicalLink, bundle_links
-from multicast_harness._internal.plan.topology.shared_numbers import SharedNumbers
-from multicast_harness._internal.plan.topology.switch_ends import Chassis, HostEnd
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.profiles import DataPlane, Profile, is_file, load
 from multicast_harness._internal.scenario.sections.network import Network
@@ -24,6 +17,13 @@ from multicast_harness._internal.scenario.sections.switches import MAX_SWITCHES,
 from multicast_harness._internal.scenario.source import Mapping as MappingNode
 from multicast_harness._internal.scenario.source import Node, Scalar, Sequence
 from multicast_harness._internal.scenario.values import split_vlan
+from ..resolve.names import ErrorCollector, Names
+from .broadcast_domains import Domain, DomainGraph, attach_host
+from .live_links import LiveGroup, LiveLinkFinder
+from .physical_links import LinkReader, PhysicalLink
+from .port_channels import LogicalLink, bundle_links
+from .shared_numbers import SharedNumbers
+from .switch_ends import Chassis, HostEnd
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

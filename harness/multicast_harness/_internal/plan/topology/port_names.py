@@ -9,14 +9,14 @@ from functools import cache
 from multicast_harness._internal.net.protocols.dialect import Dialect, never_pruned
 from multicast_harness._internal.net.protocols.port_groups import RefusedGroups, StaticGroup
 from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.settings.behaviour import NamedPorts, Settings
-from multicast_harness._internal.plan.types.devices import Port
 from multicast_harness._internal.scenario.group_ranges import bounds
 from multicast_harness._internal.scenario.sections.switches import MldSettings
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.scenario.storm_control import EVERY_PORT
+from ..resolve.device_names import chassis_of, owner_of
+from ..resolve.names import ErrorCollector, Loc
+from ..settings.behaviour import NamedPorts, Settings
+from ..types.devices import Port
 
 _PLANNED_NAME = re.compile(r"\bp[0-9]+\b")
 

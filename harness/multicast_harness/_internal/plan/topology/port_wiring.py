@@ -12,27 +12,27 @@ from dataclasses import replace
 from itertools import count
 from typing import Any
 
-from multicast_harness._internal.plan.resolve.device_names import bond_name, domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
-from multicast_harness._internal.plan.topology.aggregates import Aggregate
-from multicast_harness._internal.plan.topology.bonds import HOST_PORT, PlannedBond, planned_bond
-from multicast_harness._internal.plan.topology.broadcast_domains import Crossing, Domain, attach_host
-from multicast_harness._internal.plan.topology.cables import PortRequest, number_ports
-from multicast_harness._internal.plan.topology.link_faults import list_disconnections
-from multicast_harness._internal.plan.topology.links import Cable, link_cable
-from multicast_harness._internal.plan.topology.live_links import LiveGroup, host_end
-from multicast_harness._internal.plan.topology.numbered_device import Device
-from multicast_harness._internal.plan.topology.numbering import NumberedDevices
-from multicast_harness._internal.plan.topology.port_channels import AnyEnd, LogicalLink, channel_mode
-from multicast_harness._internal.plan.topology.port_model import PortModel
-from multicast_harness._internal.plan.topology.ports import Place, Wiring
-from multicast_harness._internal.plan.topology.shared_numbers import PortNumbers
-from multicast_harness._internal.plan.topology.switch_ends import HostEnd, SwitchEnd
-from multicast_harness._internal.plan.topology.wires import list_wires
-from multicast_harness._internal.plan.types.devices import End, PlanLink
-from multicast_harness._internal.plan.types.live_ports import LiveMember, LivePort, PortVlan
 from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
 from multicast_harness._internal.site.link_rules import UNTAGGED
+from ..resolve.device_names import bond_name, domain_name
+from ..resolve.names import ErrorCollector
+from ..types.devices import End, PlanLink
+from ..types.live_ports import LiveMember, LivePort, PortVlan
+from .aggregates import Aggregate
+from .bonds import HOST_PORT, PlannedBond, planned_bond
+from .broadcast_domains import Crossing, Domain, attach_host
+from .cables import PortRequest, number_ports
+from .link_faults import list_disconnections
+from .links import Cable, link_cable
+from .live_links import LiveGroup, host_end
+from .numbered_device import Device
+from .numbering import NumberedDevices
+from .port_channels import AnyEnd, LogicalLink, channel_mode
+from .port_model import PortModel
+from .ports import Place, Wiring
+from .shared_numbers import PortNumbers
+from .switch_ends import HostEnd, SwitchEnd
+from .wires import list_wires
 
 
 def wire_ports(model: PortModel, devices: NumberedDevices, mtu: int, errors: ErrorCollector) -> Wiring:

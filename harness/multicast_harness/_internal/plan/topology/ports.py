@@ -9,34 +9,22 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from multicast_harness._internal.plan.resolve import addresses
-from multicast_harness._internal.plan.resolve.device_names import bond_name, chassis_of
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.topology.aggregates import Aggregate
-from multicast_harness._internal.plan.topology.bonds import (
-    HOST_PORT,
-    PlannedBond,
-    bond_requests,
-    planned_bond,
-)
-from multicast_harness._internal.plan.topology.cables import (
-    Link,
-    PortRequest,
-    check_single_attachment,
-    number_ports,
-    read_end,
-    read_links,
-)
-from multicast_harness._internal.plan.topology.numbered_device import Device
-from multicast_harness._internal.plan.topology.numbering import NumberedDevices
-from multicast_harness._internal.plan.topology.vlans import access
-from multicast_harness._internal.plan.types.devices import End, PeerKind, PlanHost, PlanLink, Port
-from multicast_harness._internal.plan.types.disconnections import Disconnection
-from multicast_harness._internal.plan.types.live_ports import LivePort
 from multicast_harness._internal.scenario.sections.network import Network
+from ..resolve import addresses
+from ..resolve.device_names import bond_name, chassis_of
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.devices import End, PeerKind, PlanHost, PlanLink, Port
+from ..types.disconnections import Disconnection
+from ..types.live_ports import LivePort
+from .aggregates import Aggregate
+from .bonds import HOST_PORT, PlannedBond, bond_requests, planned_bond
+from .cables import Link, PortRequest, check_single_attachment, number_ports, read_end, read_links
+from .numbered_device import Device
+from .numbering import NumberedDevices
+from .vlans import access
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.topology.wires import Wire
+    from .wires import Wire
 
 Place = tuple[str, str]
 """A switch port, as a pair of the switch or VLAN name and the port name."""

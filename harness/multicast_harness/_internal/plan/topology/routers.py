@@ -12,14 +12,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.device_names import interface_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.types.devices import PlanHost, PlanLink
-from multicast_harness._internal.plan.types.multicast_paths import find_domains
-from multicast_harness._internal.plan.types.routing import PlanRoute
 from multicast_harness._internal.scenario.group_ranges import bounds
 from multicast_harness._internal.scenario.sections.network import Network, Router
 from multicast_harness._internal.scenario.sections.routes import MulticastRoute
+from ..resolve.device_names import interface_name
+from ..resolve.names import ErrorCollector, Loc
+from ..types.devices import PlanHost, PlanLink
+from ..types.multicast_paths import find_domains
+from ..types.routing import PlanRoute
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, owner_of
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.topology.cables import path
-from multicast_harness._internal.plan.types.disconnections import Disconnection, DisconnectionKind
-from multicast_harness._internal.plan.types.model import Plan
+from ..resolve.device_names import chassis_of, owner_of
+from ..resolve.reachability import adjacency_lists, breadth_first_search
+from ..types.disconnections import Disconnection, DisconnectionKind
+from ..types.model import Plan
+from .cables import path
 
 
 def find_separating_faults(plan: Plan, sender: str, receiver: str) -> tuple[Disconnection, ...]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from multicast_harness._internal.plan.topology.links import host_cable
-from multicast_harness._internal.plan.types.impairment import Impairment, physical_link
-from multicast_harness._internal.plan.types.live_ports import address_only_interfaces
-from multicast_harness._internal.plan.types.model import End, ImpairedEnd, Plan
+from ..types.impairment import Impairment, physical_link
+from ..types.live_ports import address_only_interfaces
+from ..types.model import End, ImpairedEnd, Plan
+from .links import host_cable
 
 
 def with_shared_rates(plan: Plan) -> Plan:

@@ -18,12 +18,12 @@ import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.plan.topology.loops import find_loops
-from multicast_harness._internal.plan.topology.tree_protocol import PortId, TreeProtocol
-from multicast_harness._internal.plan.types.devices import PlanLink
 from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
+from ..resolve.device_names import chassis_of
+from ..resolve.reachability import breadth_first_search
+from ..types.devices import PlanLink
+from .loops import find_loops
+from .tree_protocol import PortId, TreeProtocol
 
 SwitchPair = tuple[str, str]
 """The two switches that a link connects."""

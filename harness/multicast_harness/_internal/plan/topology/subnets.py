@@ -13,10 +13,10 @@ from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.names import ErrorCollector
+from ..resolve.names import ErrorCollector
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.topology.numbered_device import Device
+    from .numbered_device import Device
 
 _INFERRED_PREFIX = 24
 

@@ -11,11 +11,11 @@ from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
 from multicast_harness._internal.scenario.sections.switch_ports import DEFAULT_VLAN, SwitchPort
 from multicast_harness._internal.scenario.sections.switches import Switch
 from multicast_harness._internal.site.link_rules import UNTAGGED, VlanMembership
+from ..resolve.names import Loc
+from ..types.disconnections import DisconnectionKind
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

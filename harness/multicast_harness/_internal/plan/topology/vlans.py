@@ -11,9 +11,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.plan.resolve.device_names import chassis_of, domain_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
 from multicast_harness._internal.scenario.sections.switches import Switch, SwitchSettings
+from ..resolve.device_names import chassis_of, domain_name
+from ..resolve.names import ErrorCollector, Loc, Names
 
 VlanLink = tuple[str, str]
 """The two broadcast domains that a link connects in one VLAN."""

@@ -12,15 +12,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names, read_names
-from multicast_harness._internal.plan.types.actions import Action, ActionKind
-from multicast_harness._internal.plan.types.devices import PeerKind, PlanSwitch
-from multicast_harness._internal.plan.types.overlays import HEADERS, PlanVxlan
-from multicast_harness._internal.plan.types.streams import Cast, PlanStream
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.network import Link, Network
 from multicast_harness._internal.scenario.sections.switches import Switch
 from multicast_harness._internal.scenario.sections.vxlans import Vxlan
+from ..resolve.names import ErrorCollector, Loc, Names, read_names
+from ..types.actions import Action, ActionKind
+from ..types.devices import PeerKind, PlanSwitch
+from ..types.overlays import HEADERS, PlanVxlan
+from ..types.streams import Cast, PlanStream
 
 _SMALLEST_MTU = 68
 _SWITCH_ACTIONS = frozenset(

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.plan.topology.port_channels import AnyEnd, LogicalLink
-from multicast_harness._internal.plan.topology.switch_ends import HostEnd
-from multicast_harness._internal.plan.types.devices import End
+from ..types.devices import End
+from .port_channels import AnyEnd, LogicalLink
+from .switch_ends import HostEnd
 
 WireKey = tuple[str, ...]
 

@@ -10,19 +10,13 @@ from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.wire.membership import Address, Message
 from multicast_harness._internal.net.wire.pim import Hello
-from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
-from multicast_harness._internal.plan.types.connections import AddressMove
-from multicast_harness._internal.plan.types.devices import (
-    End,
-    HostCommand,
-    HostFiles,
-    ImpairedEnd,
-    PlanSwitch,
-)
-from multicast_harness._internal.plan.types.live_ports import LivePort
-from multicast_harness._internal.plan.types.optional import optional
-from multicast_harness._internal.plan.types.partitions import Partition
-from multicast_harness._internal.plan.types.programs import ProgramControl
+from .by_protocol import NEITHER, ByProtocol
+from .connections import AddressMove
+from .devices import End, HostCommand, HostFiles, ImpairedEnd, PlanSwitch
+from .live_ports import LivePort
+from .optional import optional
+from .partitions import Partition
+from .programs import ProgramControl
 
 SPANNING_TREE_PREFIX = "spanning tree: "
 """The prefix that marks the description of an action initiated by the spanning tree."""

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 
 from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
-from multicast_harness._internal.plan.types.devices import End
-from multicast_harness._internal.plan.types.optional import optional
+from .devices import End
+from .optional import optional
 
 REPORTS_EVERY_S = 0.2
 """The interval between the ``resend_igmp`` membership reports that follow a failover."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from multicast_harness._internal.plan.types.impairment import format_bandwidth
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from .impairment import format_bandwidth
 
 PACKET_BYTES = 1500
 """The maximum size of the IP packets of a bulk flow."""

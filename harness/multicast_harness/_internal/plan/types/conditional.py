@@ -10,7 +10,7 @@ from enum import Enum
 from pathlib import PurePath
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.plan.types.optional import optional
+from .optional import optional
 
 
 class AssumptionCondition(Enum):

@@ -13,12 +13,12 @@ from multicast_harness._internal.net.protocols.host_config import HostConfig
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
-from multicast_harness._internal.plan.types.filters import SwitchFilter
-from multicast_harness._internal.plan.types.impairment import Impairment
-from multicast_harness._internal.plan.types.optional import optional
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from .by_protocol import NEITHER, ByProtocol
+from .filters import SwitchFilter
+from .impairment import Impairment
+from .optional import optional
 
 _LINK_SCOPE = 2
 """The link-local scope value of IPv6 multicast addresses (RFC 4291 section 2.7)."""

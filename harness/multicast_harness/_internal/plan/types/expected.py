@@ -8,9 +8,9 @@ from pathlib import Path
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.by_protocol import NEITHER, ByProtocol
-from multicast_harness._internal.plan.types.optional import optional
-from multicast_harness._internal.plan.types.programs import ProgramCheck
+from .by_protocol import NEITHER, ByProtocol
+from .optional import optional
+from .programs import ProgramCheck
 
 UNBOUNDED = 1_000_000_000
 """The placeholder upper bound for a probe tool statistic when the expectation sets no upper limit."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from multicast_harness._internal.plan.types.optional import optional
+from .optional import optional
 
 PROXMOX_WATCHDOG_S = 60.0
 PROXMOX_ROUND_S = 10.0

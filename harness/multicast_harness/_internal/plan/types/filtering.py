@@ -15,11 +15,11 @@ from multicast_harness._internal.net.protocols.firewall.frames import packet_fro
 from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.addresses import mac_bytes
-from multicast_harness._internal.plan.types.filters import FilterKind, FilterRule, SwitchFilter
-from multicast_harness._internal.plan.types.live_ports import INNER_SUFFIX, by_interface
-from multicast_harness._internal.plan.types.model import End, Plan, PlanHost, PlanSwitch
-from multicast_harness._internal.plan.types.partitions import Partition
+from ..resolve.addresses import mac_bytes
+from .filters import FilterKind, FilterRule, SwitchFilter
+from .live_ports import INNER_SUFFIX, by_interface
+from .model import End, Plan, PlanHost, PlanSwitch
+from .partitions import Partition
 
 _MESSAGE_TYPES = {4: (0x11, 0x16, 0x22), 6: (130, 131, 143)}
 """The IGMP and MLD message type numbers, keyed by IP version.

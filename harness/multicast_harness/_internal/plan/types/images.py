@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from multicast_harness._internal.image_sources import ImageSource
-from multicast_harness._internal.plan.types.optional import optional
+from .optional import optional
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -13,9 +13,9 @@ from functools import cache
 
 from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy, hash_of
 from multicast_harness._internal.net.wire.dscp import format_dscp
-from multicast_harness._internal.plan.types.optional import optional
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.scenario.values import split_vlan
+from .optional import optional
 
 QUEUE_BYTES = 65536
 """The default queue size of a rate-limited link, about 40 full-size frames."""

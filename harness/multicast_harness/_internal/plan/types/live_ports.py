@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum
 
-from multicast_harness._internal.plan.types.devices import PlanHost
+from .devices import PlanHost
 
 INNER_SUFFIX = " (inner end)"
 """The suffix that turns the name of a live port's VLAN into the name of the interface that feeds it."""

@@ -19,12 +19,13 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import Problem
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.actions import Action, ActionKind, Forgery
-from multicast_harness._internal.plan.types.bonds import PlanBond
-from multicast_harness._internal.plan.types.bulk import PlanBulk
-from multicast_harness._internal.plan.types.conditional import ConditionalAssumption
-from multicast_harness._internal.plan.types.connections import PlanConnections
-from multicast_harness._internal.plan.types.devices import (
+from multicast_harness._internal.scenario.file_names import scenario_stem
+from .actions import Action, ActionKind, Forgery
+from .bonds import PlanBond
+from .bulk import PlanBulk
+from .conditional import ConditionalAssumption
+from .connections import PlanConnections
+from .devices import (
     End,
     FirewallCommand,
     HostQuerier,
@@ -35,8 +36,8 @@ from multicast_harness._internal.plan.types.devices import (
     PlanSwitch,
     Port,
 )
-from multicast_harness._internal.plan.types.disconnections import Disconnection
-from multicast_harness._internal.plan.types.expected import (
+from .disconnections import Disconnection
+from .expected import (
     UNBOUNDED,
     Audience,
     Expectation,
@@ -56,19 +57,18 @@ from multicast_harness._internal.plan.types.expected import (
     Origin,
     Subject,
 )
-from multicast_harness._internal.plan.types.fencing import FencingPolicy
-from multicast_harness._internal.plan.types.images import PlanImage
-from multicast_harness._internal.plan.types.live_ports import LivePort
-from multicast_harness._internal.plan.types.native_tree import NativeTree
-from multicast_harness._internal.plan.types.network_states import ConfigureStep, NetworkState
-from multicast_harness._internal.plan.types.optional import optional
-from multicast_harness._internal.plan.types.overlays import PlanVxlan, carriers
-from multicast_harness._internal.plan.types.programs import PlanProgram
-from multicast_harness._internal.plan.types.routing import PlanRoute
-from multicast_harness._internal.plan.types.state_views import StateView
-from multicast_harness._internal.plan.types.streams import ROUNDING, Cast, PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.scenario.file_names import scenario_stem
+from .fencing import FencingPolicy
+from .images import PlanImage
+from .live_ports import LivePort
+from .native_tree import NativeTree
+from .network_states import ConfigureStep, NetworkState
+from .optional import optional
+from .overlays import PlanVxlan, carriers
+from .programs import PlanProgram
+from .routing import PlanRoute
+from .state_views import StateView
+from .streams import ROUNDING, Cast, PlanStream
+from .tools import PlanTool
 
 if TYPE_CHECKING:
     import networkx

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanLink, PlanStream
-from multicast_harness._internal.plan.types.routing import stays_on_link
+from ..resolve.reachability import adjacency_lists, breadth_first_search
+from .model import Cast, Plan, PlanLink, PlanStream
+from .routing import stays_on_link
 
 
 def routed_streams(plan: Plan) -> Iterator[PlanStream]:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.plan.types.devices import End, PlanLink, PlanSwitch
-from multicast_harness._internal.plan.types.disconnections import Disconnection
-from multicast_harness._internal.plan.types.live_ports import LivePort
+from .devices import End, PlanLink, PlanSwitch
+from .disconnections import Disconnection
+from .live_ports import LivePort
 
 _MAX_SHOWN_LENGTH = 40
 """The length of the longest value that the description of a change contains."""

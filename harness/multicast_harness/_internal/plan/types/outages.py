@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.plan.types.actions import Action, ActionKind
+from .actions import Action, ActionKind
 
 RESTART_S = 2.0
 """The time from a ``restart_corosync`` step to the new start. Corosync needs about 1 s to exit."""

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.types.devices import PlanHost, PlanLink
-from multicast_harness._internal.plan.types.optional import optional
+from ..resolve.reachability import adjacency_lists, breadth_first_search
+from .devices import PlanHost, PlanLink
+from .optional import optional
 
 HEADERS = {4: 50, 6: 70}
 """Overhead in bytes by IP version: inner Ethernet, VXLAN, UDP and IP headers (RFC 7348 section 5)."""

@@ -13,7 +13,7 @@ from functools import cached_property
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, exactly
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, UDP, VRRP
 from multicast_harness._internal.net.wire import mld
-from multicast_harness._internal.plan.types.filters import FilterRule
+from .filters import FilterRule
 
 _PROTOCOLS = {
     "tcp": (6, 6),

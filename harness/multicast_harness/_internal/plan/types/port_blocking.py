@@ -13,25 +13,11 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.plan.types.actions import (
-    SPANNING_TREE_PREFIX,
-    Action,
-    ActionKind,
-    PortBlock,
-    notify_switches,
-)
-from multicast_harness._internal.plan.types.devices import (
-    BLOCKING_PORT,
-    End,
-    ImpairedEnd,
-    PlanHost,
-    PlanLink,
-    PlanSwitch,
-    Port,
-)
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.reachability import adjacency_lists, breadth_first_search
+from .actions import SPANNING_TREE_PREFIX, Action, ActionKind, PortBlock, notify_switches
+from .devices import BLOCKING_PORT, End, ImpairedEnd, PlanHost, PlanLink, PlanSwitch, Port
 
 _LINK_STATES = {ActionKind.LINK_UP: True, ActionKind.LINK_DOWN: False}
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum
 
-from multicast_harness._internal.plan.types.optional import optional
+from .optional import optional
 
 _QUOTED = r"""'[^']*'|"[^"]*\""""
 PLACEHOLDER_OPTION = re.compile(rf"\s+(format|join)=({_QUOTED})")

@@ -12,10 +12,10 @@ from dataclasses import dataclass, replace
 from itertools import count
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.actions import Action, ActionKind
-from multicast_harness._internal.plan.types.devices import End
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.types.port_blocking import PortBlocker, has_port_delays
+from .actions import Action, ActionKind
+from .devices import End
+from .model import Plan, PlanHost
+from .port_blocking import PortBlocker, has_port_delays
 
 _LINK_STATES = {ActionKind.LINK_UP: True, ActionKind.LINK_DOWN: False}
 _QUERIER_STATES = {ActionKind.START_QUERIER: True, ActionKind.STOP_QUERIER: False}

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.actions import Action
-from multicast_harness._internal.plan.types.devices import End, ImpairedEnd, PlanHost, PlanSwitch
-from multicast_harness._internal.plan.types.network_states import NetworkState
+from .actions import Action
+from .devices import End, ImpairedEnd, PlanHost, PlanSwitch
+from .network_states import NetworkState
 
 
 class StateView:

@@ -9,7 +9,7 @@ from enum import Enum
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.optional import optional
+from .optional import optional
 
 ROUNDING = 1e-6
 """The tolerance for floating-point rounding errors, as a fraction of a stream's period."""

@@ -8,11 +8,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Generic, TypedDict, TypeVar
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.types.devices import PlanHost
-from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.sections.tools import ToolUse
+from ..resolve.names import ErrorCollector, Loc, Names
+from .devices import PlanHost
+from .implementations import Made
 
 Written = TypeVar("Written", bound=ToolUse)
 

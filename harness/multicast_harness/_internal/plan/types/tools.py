@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self
 
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.streams import Cast as StreamCast
-from multicast_harness._internal.plan.types.streams import with_reply_ports
+from .implementations import Made
+from .streams import Cast as StreamCast
+from .streams import with_reply_ports
 
 if TYPE_CHECKING:  # avoids a circular import
-    from multicast_harness._internal.plan.types.fencing import FencingPolicy
-    from multicast_harness._internal.plan.types.streams import PlanStream
-    from multicast_harness._internal.plan.types.tool_use import Use
+    from .fencing import FencingPolicy
+    from .streams import PlanStream
+    from .tool_use import Use
 
 STREAMS_PER_TOOL = 2
 """The number of stream numbers reserved for each probe tool.

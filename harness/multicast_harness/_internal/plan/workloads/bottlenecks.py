@@ -7,13 +7,13 @@ from collections import defaultdict
 from collections.abc import Iterator
 from itertools import groupby, product
 
-from multicast_harness._internal.plan.resolve.reachability import breadth_first_search
-from multicast_harness._internal.plan.topology.links import host_cable, link_cable
-from multicast_harness._internal.plan.topology.next_hops import Routes
-from multicast_harness._internal.plan.types.bulk import PACKET_BYTES
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.live_ports import by_interface
-from multicast_harness._internal.plan.types.model import Action, ActionKind, End, ImpairedEnd, Plan
+from ..resolve.reachability import breadth_first_search
+from ..topology.links import host_cable, link_cable
+from ..topology.next_hops import Routes
+from ..types.bulk import PACKET_BYTES
+from ..types.impairment import FrameKind
+from ..types.live_ports import by_interface
+from ..types.model import Action, ActionKind, End, ImpairedEnd, Plan
 
 _Edges = dict[str, list[tuple[str, End]]]
 """The neighbours of each device, each with the link end whose rate limits the frames to that neighbour."""

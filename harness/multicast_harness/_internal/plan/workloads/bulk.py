@@ -7,12 +7,12 @@ from dataclasses import replace
 from itertools import count
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.types.bulk import BulkPhase, PlanBulk
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.bottlenecks import path_rates
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.traffic import Bulk
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.bulk import BulkPhase, PlanBulk
+from ..types.model import Plan
+from .bottlenecks import path_rates
 
 _FIRST_PORT = 28001
 _OVERLOAD = 2

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.devices import PlanHost
-from multicast_harness._internal.plan.types.tool_use import Use
 from multicast_harness._internal.scenario.cluster_config.cmap import effective_node_id, literal_address
 from multicast_harness._internal.scenario.sections.cluster_options import ClusterLinkUse, KnetKeys
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
@@ -19,6 +17,8 @@ from multicast_harness._internal.site.cluster import (
     LinkMode,
     Transport,
 )
+from ..types.devices import PlanHost
+from ..types.tool_use import Use
 
 _LINK_FIELDS = {
     "priority": "priority",

@@ -6,11 +6,11 @@ from abc import ABC
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..types.tools import PlanTool
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.types.tool_use import Use, Written
+    from ..types.tool_use import Use, Written
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,11 +6,11 @@ import math
 
 from multicast_harness._internal.net.protocols.knet.config import ping_timers
 from multicast_harness._internal.net.protocols.totem.packing import payload_capacity
-from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
+from ..types.impairment import FrameKind
+from ..types.implementations import Made
+from ..types.model import Plan
+from .corosync import PlanCorosync
 
 _DATAGRAMS_PER_SECOND = 20_000.0
 """The number of datagrams that the nodes of a lab, which share one process, can receive per real second."""

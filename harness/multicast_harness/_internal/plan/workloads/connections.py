@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.types.connections import PlanConnections
 from multicast_harness._internal.scenario.fields import Moment
 from multicast_harness._internal.scenario.model import Scenario
 from multicast_harness._internal.scenario.sections.connections import Connections, Connects
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..resolve.times import TimeResolver
+from ..types.connections import PlanConnections
 
 
 def plan_connections(

@@ -17,28 +17,22 @@ from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFIC
 from multicast_harness._internal.net.protocols.totem.group import PORT, message_port
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.totem import MULTICAST_HEADER
-from multicast_harness._internal.plan.types.fencing import (
-    BOOT_S,
-    PROXMOX_ROUND_S,
-    STARTUP_GRACE_S,
-    FencingKind,
-    FencingPolicy,
-)
-from multicast_harness._internal.plan.types.model import PlanStream
-from multicast_harness._internal.plan.types.optional import optional
-from multicast_harness._internal.plan.types.streams import Cast as StreamCast
-from multicast_harness._internal.plan.workloads.corosync_fields import CorosyncFields, NodeConfiguration
-from multicast_harness._internal.plan.workloads.probe_replies import build_reply_streams
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.site.cluster import (
     KnetLink,
     Times,
     Transport,
 )
+from ..types.fencing import BOOT_S, PROXMOX_ROUND_S, STARTUP_GRACE_S, FencingKind, FencingPolicy
+from ..types.model import PlanStream
+from ..types.optional import optional
+from ..types.streams import Cast as StreamCast
+from .corosync_fields import CorosyncFields, NodeConfiguration
+from .probe_replies import build_reply_streams
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.types.tool_use import Use
     from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+    from ..types.tool_use import Use
 
 _ROTATION_S = 1.0
 _HOP_REAL_S = 0.001
@@ -57,8 +51,8 @@ TOKEN_BYTES = 72
 _PACKING = 10
 """The number of framing bytes that precede an application message inside a Totem packet."""
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.types.tool_use import Use
     from multicast_harness._internal.scenario.sections.tools import CorosyncUse
+    from ..types.tool_use import Use
 
 _MIN_MESSAGES_PER_S = 0.5
 """The lowest message rate at which stalls can be measured precisely enough to predict watchdog expiry."""
@@ -79,7 +73,7 @@ class PlanCorosync(CorosyncFields):
     @classmethod
     def planned(cls, use: Use[CorosyncUse]) -> Self:
         """Plan the cluster from its scenario entry, collecting validation errors."""
-        from multicast_harness._internal.plan.workloads import corosync_files, corosync_settings  # noqa: PLC0415  labs do not need the config parsers
+        from . import corosync_files, corosync_settings  # noqa: PLC0415  labs do not need the config parsers
 
         common = cls(**use.common, **corosync_settings.cluster_settings(use), differing=())
         common = replace(common, fencing=_planned_fencing(use, common.hosts))

@@ -5,9 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.devices import PlanHost
-from multicast_harness._internal.plan.types.optional import optional
-from multicast_harness._internal.plan.workloads.cluster_nodes import PlanClusterNodes
 from multicast_harness._internal.site.cluster import (
     KnetLink,
     KnetSettings,
@@ -15,6 +12,9 @@ from multicast_harness._internal.site.cluster import (
     Times,
     Transport,
 )
+from ..types.devices import PlanHost
+from ..types.optional import optional
+from .cluster_nodes import PlanClusterNodes
 
 CONFIG_FILE = "/etc/corosync/corosync.conf"
 _DEFAULT_KNET, _DEFAULT_QUORUM = KnetSettings(), QuorumOptions()

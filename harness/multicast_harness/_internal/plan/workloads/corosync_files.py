@@ -16,17 +16,6 @@ from pathlib import Path
 from typing import Any
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.types.devices import PlanHost
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.tool_use import Use
-from multicast_harness._internal.plan.workloads.cluster_links import find_interface
-from multicast_harness._internal.plan.workloads.corosync_fields import (
-    CONFIG_FILE,
-    CorosyncFields,
-    NodeConfiguration,
-    host_name,
-)
-from multicast_harness._internal.plan.workloads.corosync_settings import ring_settings
 from multicast_harness._internal.scenario.cluster_config.cmap import effective_node_id
 from multicast_harness._internal.scenario.cluster_config.corosync_conf import examine
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import (
@@ -38,6 +27,12 @@ from multicast_harness._internal.scenario.sections.cluster_options import Quorum
 from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
 from multicast_harness._internal.site.host_files import parse_hosts
+from ..types.devices import PlanHost
+from ..types.implementations import Made
+from ..types.tool_use import Use
+from .cluster_links import find_interface
+from .corosync_fields import CONFIG_FILE, CorosyncFields, NodeConfiguration, host_name
+from .corosync_settings import ring_settings
 
 _ADDED_ADDRESS = re.compile(r"\ba\w* (?:add|replace) (?:local )?([0-9a-f.:]+)")
 """An address that a node's ``ip address`` command adds."""

@@ -14,17 +14,6 @@ from typing import Any
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.plan.resolve.names import Loc
-from multicast_harness._internal.plan.types.tool_use import Use
-from multicast_harness._internal.plan.workloads.cluster_links import (
-    match_nodes,
-    node_ids,
-    node_links,
-    plan_links,
-)
-from multicast_harness._internal.plan.workloads.cluster_nodes import starts
-from multicast_harness._internal.plan.workloads.corosync_fields import CorosyncFields
-from multicast_harness._internal.plan.workloads.quorum_options import plan_quorum_options
 from multicast_harness._internal.scenario.cluster_config.audit import audit
 from multicast_harness._internal.scenario.cluster_config.corosync_rejections import REJECTED, quorum_conflicts
 from multicast_harness._internal.scenario.cluster_config.read import read
@@ -36,6 +25,12 @@ from multicast_harness._internal.site.cluster import (
     Times,
     Transport,
 )
+from ..resolve.names import Loc
+from ..types.tool_use import Use
+from .cluster_links import match_nodes, node_ids, node_links, plan_links
+from .cluster_nodes import starts
+from .corosync_fields import CorosyncFields
+from .quorum_options import plan_quorum_options
 
 _CRYPTO = ("totem.secauth", "totem.crypto_cipher", "totem.crypto_hash")
 _OVERRIDES = {

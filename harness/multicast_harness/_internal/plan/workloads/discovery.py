@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, ClassVar, Self
 
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Cast as StreamCast
-from multicast_harness._internal.plan.types.model import PlanStream
-from multicast_harness._internal.plan.workloads.cluster_nodes import PlanClusterNodes, starts
-from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..types.model import Cast as StreamCast
+from ..types.model import PlanStream
+from .cluster_nodes import PlanClusterNodes, starts
+from .probe_replies import unicast_stream_number
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.types.tool_use import Use
     from multicast_harness._internal.scenario.sections.tools import DiscoveryUse
+    from ..types.tool_use import Use
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,15 +6,15 @@ from collections.abc import Collection, Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc
-from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
-from multicast_harness._internal.plan.types.images import PlanImage
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
-from multicast_harness._internal.plan.types.programs import ProgramOperation
-from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import Scenario
+from ..resolve.names import ErrorCollector, Loc
+from ..types.conditional import AssumptionCondition, ConditionalAssumption
+from ..types.images import PlanImage
+from ..types.implementations import Made
+from ..types.model import Action, ActionKind, Plan
+from ..types.programs import ProgramOperation
+from .real_programs import installed_clusters
 
 _COROSYNC = "corosync"
 _COROSYNC_STARTS = frozenset({ActionKind.START_COROSYNC, ActionKind.RESTART_COROSYNC})

@@ -8,7 +8,7 @@ from multicast_harness._internal.net.protocols.knet.config import TICK_S, first_
 from multicast_harness._internal.site.cluster import KnetLink, KnetSettings, Transport
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from .corosync import PlanCorosync
 
 _MERGE_S = 2.0
 """An allowance for starting corosync and for merging the rings once the links are up."""

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, ClassVar, Self
 
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
+from ..types.model import PlanStream
+from ..types.tools import PlanTool
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.types.tool_use import Use
     from multicast_harness._internal.scenario.sections.tools import McfirstUse
+    from ..types.tool_use import Use
 
 _PERIOD_S = 1.0
 """The nominal period, in seconds, at which mcfirst's received datagrams are recorded.

@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING, ClassVar, Self
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.protocols.probes.omping_config import DEFAULT_GROUPS, TransportMethod
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.probe_replies import build_reply_streams, reply_size
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..types.model import PlanStream
+from ..types.tools import PlanTool
+from .probe_replies import build_reply_streams, reply_size
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.types.tool_use import Use
     from multicast_harness._internal.scenario.sections.tools import OmpingUse
+    from ..types.tool_use import Use
 
 _REPLY_SIZE = 69
 """The size, in bytes, of an omping reply over IPv4, as measured in a packet capture."""

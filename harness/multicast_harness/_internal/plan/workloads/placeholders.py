@@ -10,11 +10,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.plan.resolve.device_names import interface_name
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.types.model import PlanHost
-from multicast_harness._internal.plan.types.programs import PLACEHOLDER, PLACEHOLDER_OPTION
 from multicast_harness._internal.scenario.source import closest
+from ..resolve.device_names import interface_name
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.model import PlanHost
+from ..types.programs import PLACEHOLDER, PLACEHOLDER_OPTION
 
 _FIELDS = ("name", "address", "address6", "interface", "number")
 _FIELD_IN_FORMAT = re.compile(r"(?<!\$)\{(\w+)\}")

@@ -11,8 +11,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.probes.cast import Cast as ProbeCast
-from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
+from ..types.model import Cast, Plan, PlanStream
+from ..types.tools import PlanTool
 
 _IPV6_EXTRA_BYTES = 12
 """The extra bytes in an IPv6 reply, which contains longer addresses."""

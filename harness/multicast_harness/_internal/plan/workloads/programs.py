@@ -7,12 +7,12 @@ from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
 from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.types.model import PlanHost
-from multicast_harness._internal.plan.types.programs import PlanProgram, substitute, text_of
-from multicast_harness._internal.plan.workloads.placeholders import Placeholders
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import Mapping, Node, Scalar, Sequence
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..types.model import PlanHost
+from ..types.programs import PlanProgram, substitute, text_of
+from .placeholders import Placeholders
 
 
 def plan_programs(

@@ -6,8 +6,6 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.plan.types.tool_use import Use
-from multicast_harness._internal.plan.workloads.cluster_links import find_interface
 from multicast_harness._internal.scenario.sections.cluster_options import QuorumDeviceUse
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.scenario.strict import Strict
@@ -16,6 +14,8 @@ from multicast_harness._internal.site.cluster import (
     QuorumDevice,
     QuorumOptions,
 )
+from ..types.tool_use import Use
+from .cluster_links import find_interface
 
 _OPTION_FIELDS = {
     "expected_votes": "expected_votes",

@@ -10,11 +10,11 @@ from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet, State
 from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
 from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig, QuorumConfig
-from multicast_harness._internal.plan.topology.next_hops import Routes
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import QuorumDevice, QuorumOptions
+from ..topology.next_hops import Routes
+from ..types.model import Plan, PlanHost
+from ..types.tools import PlanTool
+from .corosync import PlanCorosync
 
 _CLIENT_PORT = 40001
 _PACKET_BYTES = 60

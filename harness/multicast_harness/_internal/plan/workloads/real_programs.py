@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.model import Plan
+from ..types.implementations import Made
+from ..types.model import Plan
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+    from .corosync import PlanCorosync
 
 
 def runs_real_programs(plan: Plan) -> bool:
@@ -18,6 +18,6 @@ def runs_real_programs(plan: Plan) -> bool:
 
 def installed_clusters(plan: Plan) -> list[PlanCorosync]:
     """Return the clusters that run the installed corosync."""
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from .corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     return [tool for tool in plan.tools if isinstance(tool, PlanCorosync) and tool.made is Made.SYSTEM]

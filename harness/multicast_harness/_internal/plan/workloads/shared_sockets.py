@@ -10,11 +10,11 @@ from collections.abc import Collection, Iterable, Iterator
 from itertools import product
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
+from ..types.model import Cast, PlanHost, PlanStream
+from ..types.tools import PlanTool
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.plan.resolve.names import ErrorCollector
+    from ..resolve.names import ErrorCollector
 
 
 def find_socket_sharing_streams(streams: Iterable[PlanStream]) -> dict[int, frozenset[int]]:

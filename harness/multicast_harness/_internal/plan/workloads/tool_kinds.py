@@ -5,12 +5,6 @@ The registry maps the class that describes a tool in a scenario file to the clas
 
 from __future__ import annotations
 
-from multicast_harness._internal.plan.types.tools import PlanTool
-from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
-from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst
-from multicast_harness._internal.plan.workloads.omping import PlanOmping
-from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping, PlanSsmping
 from multicast_harness._internal.scenario.sections.tools import (
     AsmpingUse,
     CorosyncUse,
@@ -20,6 +14,12 @@ from multicast_harness._internal.scenario.sections.tools import (
     SsmpingUse,
     ToolUse,
 )
+from ..types.tools import PlanTool
+from .corosync import PlanCorosync
+from .discovery import PlanDiscovery
+from .mcfirst import PlanMcfirst
+from .omping import PlanOmping
+from .ssmping import PlanAsmping, PlanSsmping
 
 PLAN_CLASSES: dict[type[ToolUse], type[PlanTool]] = {
     OmpingUse: PlanOmping,

@@ -11,17 +11,17 @@ from collections.abc import Iterable
 from dataclasses import replace
 from itertools import combinations
 
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.types.devices import PlanHost
-from multicast_harness._internal.plan.types.implementations import Made
-from multicast_harness._internal.plan.types.tool_use import Common, Use
-from multicast_harness._internal.plan.types.tools import STREAMS_PER_TOOL, PlanTool
 from multicast_harness._internal.scenario.model import Scenario
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.sections.tools import ToolUse
 from multicast_harness._internal.scenario.sections.traffic import version_of
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..resolve.times import TimeResolver
+from ..types.devices import PlanHost
+from ..types.implementations import Made
+from ..types.tool_use import Common, Use
+from ..types.tools import STREAMS_PER_TOOL, PlanTool
 
 _MARGIN_S, _MARGIN_REAL_S = 3.0, 0.1
 """The extra time allowed for a probe tool to finish.
@@ -47,7 +47,7 @@ def plan_tools(
     for name, written in scenario.traffic.items():
         if not isinstance(written, ToolUse):
             continue
-        from multicast_harness._internal.plan.workloads.tool_kinds import PLAN_CLASSES  # noqa: PLC0415  most scenarios have no tools
+        from .tool_kinds import PLAN_CLASSES  # noqa: PLC0415  most scenarios have no tools
 
         loc: Loc = ("traffic", name)
         start_s, stop_s = _times(written, loc, moments, mistakes)

@@ -12,14 +12,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
-from multicast_harness._internal.plan.resolve.names import ErrorCollector, Loc, Names
-from multicast_harness._internal.plan.resolve.times import TimeResolver
-from multicast_harness._internal.plan.types.model import Cast, PlanStream
-from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.scenario.sections.connections import Connections
 from multicast_harness._internal.scenario.sections.tools import ToolUse
 from multicast_harness._internal.scenario.sections.traffic import Bulk, Mesh, Stream, Traffic
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from ..resolve.names import ErrorCollector, Loc, Names
+from ..resolve.times import TimeResolver
+from ..types.model import Cast, PlanStream
+from ..types.tools import PlanTool
 
 NO_END_S = math.inf
 """The placeholder for a stream's end time, used until the actual end time is known."""

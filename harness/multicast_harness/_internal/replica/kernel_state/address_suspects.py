@@ -12,19 +12,14 @@ from statistics import mode
 from typing import NamedTuple
 
 from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.replica.kernel_state.comparison import (
-    HostNetworkState,
-    PeerComparison,
-    PeerHost,
-    SuspectDraft,
-)
-from multicast_harness._internal.replica.kernel_state.link_listing import Link, LinkAddress
-from multicast_harness._internal.replica.kernel_state.link_suspects import missing_interface
-from multicast_harness._internal.replica.kernel_state.links import add_address
-from multicast_harness._internal.replica.kernel_state.listings import Row
-from multicast_harness._internal.replica.kernel_state.model import DeviceChange, StateClass
-from multicast_harness._internal.replica.kernel_state.routing import Route, route_groups
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
+from .link_listing import Link, LinkAddress
+from .link_suspects import missing_interface
+from .links import add_address
+from .listings import Row
+from .model import DeviceChange, StateClass
+from .routing import Route, route_groups
 
 _Network = IPv4Network | IPv6Network
 _MULTICAST = (ip_network("224.0.0.0/4"), ip_network("ff00::/8"))

@@ -10,16 +10,12 @@ from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 from itertools import product
 
 from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.replica.kernel_state.link_listing import Link, LinkAddress
-from multicast_harness._internal.replica.kernel_state.links import Links, lower_links, stack
-from multicast_harness._internal.replica.kernel_state.listings import Row, StateEntry, StateOption
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    RestoreStep,
-    StateClass,
-)
-from multicast_harness._internal.replica.kernel_state.routing import Routing
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from .link_listing import Link, LinkAddress
+from .links import Links, lower_links, stack
+from .listings import Row, StateEntry, StateOption
+from .model import DeviceChange, RestoreStep, StateClass
+from .routing import Routing
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -18,7 +18,6 @@ from multicast_harness._internal.diagnosis.corosync_settings import (
     unloaded_settings,
 )
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.kernel_state.model import HostState
 from multicast_harness._internal.scenario.cluster_config import cmap, sections
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
 from multicast_harness._internal.scenario.cluster_config.editing import corosync_text
@@ -28,6 +27,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
 from multicast_harness._internal.site.firewall import block_range, count_open_braces
 from multicast_harness._internal.site.host_files import parse_hosts
+from .model import HostState
 
 HOSTS = "/etc/hosts"
 COROSYNC = "/etc/corosync/corosync.conf"

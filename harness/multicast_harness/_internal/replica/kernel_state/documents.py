@@ -6,14 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
-    read_daemon_files,
-    share_unknown_keys,
-)
-from multicast_harness._internal.replica.kernel_state.file_suspects import file_suspects
-from multicast_harness._internal.replica.kernel_state.model import HostState, Suspect
-from multicast_harness._internal.replica.kernel_state.rule_sets import drop_rejected, read_rule_sets
-from multicast_harness._internal.replica.kernel_state.rule_suspects import rule_suspects
+from .daemon_files import read_daemon_files, share_unknown_keys
+from .file_suspects import file_suspects
+from .model import HostState, Suspect
+from .rule_sets import drop_rejected, read_rule_sets
+from .rule_suspects import rule_suspects
 
 __all__ = ["document_suspects", "drop_rejected", "read_documents", "share_unknown_keys"]
 

@@ -16,16 +16,11 @@ from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import (
     GROUPS,
 )
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS
-from multicast_harness._internal.replica.kernel_state.link_listing import Link
-from multicast_harness._internal.replica.kernel_state.links import Links
-from multicast_harness._internal.replica.kernel_state.listings import (
-    Recording,
-    Row,
-    StateEntry,
-    option_words,
-)
-from multicast_harness._internal.replica.kernel_state.model import StateClass
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from .link_listing import Link
+from .links import Links
+from .listings import Recording, Row, StateEntry, option_words
+from .model import StateClass
 
 _NO_MULTICAST_ENTRIES = "the replica has no static multicast entries"
 _GROUP_MAC = re.compile(r".[13579bdf]:.*")

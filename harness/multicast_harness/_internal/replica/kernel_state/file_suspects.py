@@ -10,23 +10,9 @@ from itertools import chain
 from typing import TypeVar
 
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
-    AUTHKEY,
-    COROSYNC,
-    HOSTS,
-    KEEPALIVED,
-    find_source,
-    link_names,
-    resolve_name,
-)
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    HostState,
-    LineEdit,
-    StateClass,
-    Suspect,
-)
 from multicast_harness._internal.site.firewall import block_range, count_open_braces
+from .daemon_files import AUTHKEY, COROSYNC, HOSTS, KEEPALIVED, find_source, link_names, resolve_name
+from .model import DeviceChange, HostState, LineEdit, StateClass, Suspect
 
 _Value = TypeVar("_Value", bound=Hashable)
 _Key = tuple[str, ...]

@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 from multicast_harness._internal.collect.kernel_state import GUEST_INTERFACE
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import FORWARDING
-from multicast_harness._internal.replica.kernel_state.link_listing import Link
-from multicast_harness._internal.replica.kernel_state.listings import Recording
+from .link_listing import Link
+from .listings import Recording
 
 _Port = tuple[str, str]
 """A host and one of its interfaces."""

@@ -9,54 +9,22 @@ from ipaddress import IPv4Address, IPv6Address
 from typing import TypeVar
 
 from multicast_harness._internal.ingest.bundles.model import Inputs, Member, Snapshot
-from multicast_harness._internal.replica.kernel_state.comparison import (
-    HostNetworkState,
-    PeerComparison,
-)
-from multicast_harness._internal.replica.kernel_state.daemon_files import without_device
-from multicast_harness._internal.replica.kernel_state.documents import (
-    document_suspects,
-    read_documents,
-    share_unknown_keys,
-)
-from multicast_harness._internal.replica.kernel_state.entries import read_entries
-from multicast_harness._internal.replica.kernel_state.guests import HostListings, find_guests
-from multicast_harness._internal.replica.kernel_state.link_listing import Link, read_links
-from multicast_harness._internal.replica.kernel_state.links import (
-    activation_steps,
-    creation_steps,
-    link_options,
-    lower_links,
-    select_links,
-    vlan_steps,
-)
-from multicast_harness._internal.replica.kernel_state.listings import (
-    Recording,
-    Row,
-    StateEntry,
-    StateOption,
-)
-from multicast_harness._internal.replica.kernel_state.model import (
-    HostState,
-    RecordedInterface,
-    RestoreStep,
-    Suspect,
-)
-from multicast_harness._internal.replica.kernel_state.routing import (
-    Routing,
-    read_routing,
-    routing_steps,
-)
-from multicast_harness._internal.replica.kernel_state.stand_ins import stand_in_files, stand_in_host
-from multicast_harness._internal.replica.kernel_state.suspects import find_suspects
-from multicast_harness._internal.replica.kernel_state.sysctls import (
-    dad_steps,
-    read_sysctls,
-    sysctl_steps,
-)
-from multicast_harness._internal.replica.lasting.completion import with_lasting_changes
-from multicast_harness._internal.replica.lasting.nodes import RecordedNode
 from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
+from ..lasting.completion import with_lasting_changes
+from ..lasting.nodes import RecordedNode
+from .comparison import HostNetworkState, PeerComparison
+from .daemon_files import without_device
+from .documents import document_suspects, read_documents, share_unknown_keys
+from .entries import read_entries
+from .guests import HostListings, find_guests
+from .link_listing import Link, read_links
+from .links import activation_steps, creation_steps, link_options, lower_links, select_links, vlan_steps
+from .listings import Recording, Row, StateEntry, StateOption
+from .model import HostState, RecordedInterface, RestoreStep, Suspect
+from .routing import Routing, read_routing, routing_steps
+from .stand_ins import stand_in_files, stand_in_host
+from .suspects import find_suspects
+from .sysctls import dad_steps, read_sysctls, sysctl_steps
 
 _Item = TypeVar("_Item")
 _Addresses = Mapping[str, Sequence[IPv4Address | IPv6Address]]

@@ -10,8 +10,8 @@ from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import VLAN_TITLE, VLANS, VlanRecord
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LINKS, LinkRecord
-from multicast_harness._internal.replica.kernel_state.listings import Recording, Row
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from .listings import Recording, Row
 
 
 @dataclass(frozen=True, slots=True)

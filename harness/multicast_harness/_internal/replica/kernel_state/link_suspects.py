@@ -6,14 +6,10 @@ import hashlib
 from collections.abc import Iterator
 from itertools import product
 
-from multicast_harness._internal.replica.kernel_state.comparison import (
-    HostNetworkState,
-    PeerComparison,
-    PeerHost,
-    SuspectDraft,
-)
-from multicast_harness._internal.replica.kernel_state.link_listing import Link
-from multicast_harness._internal.replica.kernel_state.links import (
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from .comparison import HostNetworkState, PeerComparison, PeerHost, SuspectDraft
+from .link_listing import Link
+from .links import (
     CREATION_OPTIONS,
     DEFAULT_MTU,
     LOOPBACK_MTU,
@@ -30,8 +26,7 @@ from multicast_harness._internal.replica.kernel_state.links import (
     stack,
     vlan_commands,
 )
-from multicast_harness._internal.replica.kernel_state.model import StateClass
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from .model import StateClass
 
 _IDENTITY = {"vlan": "id protocol", "vxlan": "id group dstport", "bond": "mode", "ipvlan": "mode"}
 """The options that must agree between hosts, and that only a new interface can change."""

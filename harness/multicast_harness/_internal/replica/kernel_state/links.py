@@ -8,15 +8,10 @@ from ipaddress import IPv6Address
 
 from multicast_harness._internal.collect.kernel_state import GUEST_INTERFACE
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
-from multicast_harness._internal.replica.kernel_state.link_listing import Link, LinkAddress
-from multicast_harness._internal.replica.kernel_state.listings import (
-    Recording,
-    StateOption,
-    defaults,
-    option_words,
-)
-from multicast_harness._internal.replica.kernel_state.model import RestoreStep, StateClass
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from .link_listing import Link, LinkAddress
+from .listings import Recording, StateOption, defaults, option_words
+from .model import RestoreStep, StateClass
 
 Links = Mapping[str, Link]
 _OptionValues = dict[str, tuple[str, str]]

@@ -14,9 +14,9 @@ from multicast_harness._internal.ingest.bundles.model import Member
 from multicast_harness._internal.ingest.outputs.base.records import Record
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import Item, Listing
-from multicast_harness._internal.replica.kernel_state.model import RestoreStep, StateClass
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.terminal import replace_unprintable
+from .model import RestoreStep, StateClass
 
 _T = TypeVar("_T")
 _I = TypeVar("_I", bound=Item)

@@ -21,16 +21,11 @@ from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
     RULES,
     RouteRecord,
 )
-from multicast_harness._internal.replica.kernel_state.link_listing import Link, LinkAddress
-from multicast_harness._internal.replica.kernel_state.links import Links
-from multicast_harness._internal.replica.kernel_state.listings import (
-    Recording,
-    Row,
-    StateEntry,
-    option_words,
-)
-from multicast_harness._internal.replica.kernel_state.model import RestoreStep, StateClass
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from .link_listing import Link, LinkAddress
+from .links import Links
+from .listings import Recording, Row, StateEntry, option_words
+from .model import RestoreStep, StateClass
 
 _SELECTORS = ("from", "tos", "via", "dev", "table", "metric")
 _ATTRIBUTES = ("proto", "scope", "src", "onlink", "mtu", "advmss", "hoplimit")

@@ -11,12 +11,6 @@ from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP
 from multicast_harness._internal.net.protocols.firewall.rules import Effect
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    Exemption,
-    LineEdit,
-    rules_in_same_table,
-)
 from multicast_harness._internal.site.firewall import RuleLine, reaching_hooks
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.site.openings import (
@@ -26,6 +20,7 @@ from multicast_harness._internal.site.openings import (
     ChainAddress,
     Opening,
 )
+from .model import DeviceChange, Exemption, LineEdit, rules_in_same_table
 
 _INBOUND_HOOKS = frozenset({"ingress", "brouting", "prerouting", "input"})
 _OUTBOUND_HOOKS = frozenset({"output", "postrouting", "egress"})

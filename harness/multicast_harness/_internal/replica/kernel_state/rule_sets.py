@@ -15,7 +15,6 @@ from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import
     without_padding,
 )
 from multicast_harness._internal.net.protocols.firewall.rules import Action
-from multicast_harness._internal.replica.kernel_state.model import HostState, RestoreStep
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.firewall import (
     block_range,
@@ -25,6 +24,7 @@ from multicast_harness._internal.site.firewall import (
 )
 from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command, command
+from .model import HostState, RestoreStep
 
 _Chain = tuple[str, str, str]
 """The family, the table and the name of a chain."""

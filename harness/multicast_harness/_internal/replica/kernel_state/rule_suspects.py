@@ -11,28 +11,15 @@ from operator import itemgetter
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import without_padding
 from multicast_harness._internal.net.protocols.firewall.rules import Action
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    HostState,
-    LineEdit,
-    RestoreStep,
-    StateClass,
-    Suspect,
-)
-from multicast_harness._internal.replica.kernel_state.rule_repairs import (
-    BlockingRule,
-    repair_rule,
-)
-from multicast_harness._internal.replica.kernel_state.rule_sets import (
-    rule_tool,
-    without_free_text,
-)
 from multicast_harness._internal.site.firewall import (
     RuleLine,
     disable_rule,
     parse_rule_lines,
 )
 from multicast_harness._internal.site.lab_rules import OWNER_MARK
+from .model import DeviceChange, HostState, LineEdit, RestoreStep, StateClass, Suspect
+from .rule_repairs import BlockingRule, repair_rule
+from .rule_sets import rule_tool, without_free_text
 
 _RuleKey = tuple[tuple[str, str, str], str]
 """The chain and the text of a rule, which are equal on all hosts that have the rule."""

@@ -22,23 +22,14 @@ from ipaddress import (
 )
 from itertools import chain
 
-from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
-from multicast_harness._internal.replica.kernel_state.daemon_files import AUTHKEY, COROSYNC, HOSTS
-from multicast_harness._internal.replica.kernel_state.link_listing import Link, LinkAddress
-from multicast_harness._internal.replica.kernel_state.links import (
-    LOOPBACK_MTU,
-    activation_steps,
-    creation_steps,
-    stack,
-)
-from multicast_harness._internal.replica.kernel_state.listings import Row
-from multicast_harness._internal.replica.kernel_state.model import (
-    HostState,
-    RecordedInterface,
-    RestoreStep,
-)
-from multicast_harness._internal.replica.kernel_state.routing import Route, Routing, routing_steps
 from multicast_harness._internal.site.linux_commands import command
+from .comparison import HostNetworkState
+from .daemon_files import AUTHKEY, COROSYNC, HOSTS
+from .link_listing import Link, LinkAddress
+from .links import LOOPBACK_MTU, activation_steps, creation_steps, stack
+from .listings import Row
+from .model import HostState, RecordedInterface, RestoreStep
+from .routing import Route, Routing, routing_steps
 
 _Addresses = Sequence[IPv4Address | IPv6Address]
 _USUAL_PREFIX = {4: 24, 6: 64}

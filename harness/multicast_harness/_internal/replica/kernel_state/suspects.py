@@ -10,29 +10,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.replica.kernel_state.address_suspects import (
+from .address_suspects import (
     add_rule_alternatives,
     extra_addresses,
     extra_routes,
     missing_addresses,
     missing_routes,
 )
-from multicast_harness._internal.replica.kernel_state.comparison import (
-    HostNetworkState,
-    PeerComparison,
-    SuspectDraft,
-)
-from multicast_harness._internal.replica.kernel_state.link_suspects import (
-    duplicate_macs,
-    extra_interfaces,
-    identities,
-    link_states,
-    masters,
-    mtus,
-    vlans,
-)
-from multicast_harness._internal.replica.kernel_state.listings import StateEntry, StateOption
-from multicast_harness._internal.replica.kernel_state.model import DeviceChange, StateClass, Suspect
+from .comparison import HostNetworkState, PeerComparison, SuspectDraft
+from .link_suspects import duplicate_macs, extra_interfaces, identities, link_states, masters, mtus, vlans
+from .listings import StateEntry, StateOption
+from .model import DeviceChange, StateClass, Suspect
 
 _COPIED_FROM = {
     "net.ipv4.conf.*.forwarding": "net.ipv4.ip_forward",

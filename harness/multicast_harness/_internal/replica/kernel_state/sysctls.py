@@ -6,15 +6,10 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.replica.kernel_state.links import Links
-from multicast_harness._internal.replica.kernel_state.listings import (
-    Recording,
-    Row,
-    StateOption,
-    defaults,
-)
-from multicast_harness._internal.replica.kernel_state.model import RestoreStep, StateClass
 from multicast_harness._internal.site.linux_commands import command
+from .links import Links
+from .listings import Recording, Row, StateOption, defaults
+from .model import RestoreStep, StateClass
 
 _NEIGHBOUR = """anycast_delay=100 app_solicit base_reachable_time_ms=30000 delay_first_probe_time=5
     gc_stale_time=60 interval_probe_time_ms=5000 mcast_resolicit mcast_solicit=3 proxy_delay=80 proxy_qlen=64

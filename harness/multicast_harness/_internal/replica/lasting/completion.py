@@ -8,17 +8,12 @@ from functools import partial
 
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    HostState,
-    StateClass,
-    Suspect,
-)
-from multicast_harness._internal.replica.lasting.firewalls import lasting_repairs
-from multicast_harness._internal.replica.lasting.moved_nodes import join_moved_addresses
-from multicast_harness._internal.replica.lasting.network import lasting_setting
-from multicast_harness._internal.replica.lasting.nodes import RecordedNode
+from ..kernel_state.comparison import HostNetworkState
+from ..kernel_state.model import DeviceChange, HostState, StateClass, Suspect
+from .firewalls import lasting_repairs
+from .moved_nodes import join_moved_addresses
+from .network import lasting_setting
+from .nodes import RecordedNode
 
 
 def with_lasting_changes(

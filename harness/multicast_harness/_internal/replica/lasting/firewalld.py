@@ -9,15 +9,6 @@ from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, simple_conditions
 from multicast_harness._internal.net.protocols.firewall.rules import Action
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    Exemption,
-    LastingChange,
-    LineEdit,
-    SettingOwner,
-    Suspect,
-)
-from multicast_harness._internal.replica.lasting.nodes import RecordedNode
 from multicast_harness._internal.site.firewall import RuleLine
 from multicast_harness._internal.site.lab_rules import OWNER_MARK
 from multicast_harness._internal.site.linux_commands import command
@@ -28,6 +19,8 @@ from multicast_harness._internal.site.openings import (
     firewalld_commands,
     zone_move,
 )
+from ..kernel_state.model import DeviceChange, Exemption, LastingChange, LineEdit, SettingOwner, Suspect
+from .nodes import RecordedNode
 
 _TABLE = ("inet", "firewalld")
 _DISPATCH = frozenset({"INPUT_ZONES", "INPUT_ZONES_SOURCE", "INPUT_POLICIES"})

@@ -8,7 +8,9 @@ from dataclasses import replace
 from multicast_harness._internal.changes.planned.firewalls import RULE_FILES
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.protocols.firewall.rules import Action
-from multicast_harness._internal.replica.kernel_state.model import (
+from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines, reaching_hooks
+from multicast_harness._internal.site.openings import Manager, Opening, ufw_commands
+from ..kernel_state.model import (
     DeviceChange,
     Exemption,
     LastingChange,
@@ -16,10 +18,8 @@ from multicast_harness._internal.replica.kernel_state.model import (
     Suspect,
     rules_in_same_table,
 )
-from multicast_harness._internal.replica.lasting import firewalld, proxmox
-from multicast_harness._internal.replica.lasting.nodes import RecordedNode
-from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines, reaching_hooks
-from multicast_harness._internal.site.openings import Manager, Opening, ufw_commands
+from . import firewalld, proxmox
+from .nodes import RecordedNode
 
 _RELOAD = "a reboot or a reload of the rules"
 

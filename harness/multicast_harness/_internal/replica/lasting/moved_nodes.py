@@ -7,15 +7,11 @@ from dataclasses import replace
 from ipaddress import ip_interface
 
 from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.replica.kernel_state.daemon_files import (
-    COROSYNC,
-    HOSTS,
-    resolve_name,
-)
-from multicast_harness._internal.replica.kernel_state.file_suspects import PROXMOX_COPY
-from multicast_harness._internal.replica.kernel_state.model import LineEdit, StateClass, Suspect
-from multicast_harness._internal.replica.lasting.network import replace_address
-from multicast_harness._internal.replica.lasting.nodes import RecordedNode
+from ..kernel_state.daemon_files import COROSYNC, HOSTS, resolve_name
+from ..kernel_state.file_suspects import PROXMOX_COPY
+from ..kernel_state.model import LineEdit, StateClass, Suspect
+from .network import replace_address
+from .nodes import RecordedNode
 
 
 def join_moved_addresses(

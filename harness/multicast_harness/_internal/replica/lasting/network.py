@@ -16,19 +16,13 @@ from multicast_harness._internal.changes.planned.network_settings import (
 from multicast_harness._internal.ingest.configs.host_facts import depends_on_dhcp
 from multicast_harness._internal.ingest.configs.linux.added_entries import added_entries
 from multicast_harness._internal.ingest.configs.read import read
-from multicast_harness._internal.replica.kernel_state.listings import Recording
-from multicast_harness._internal.replica.kernel_state.model import (
-    DeviceChange,
-    LastingChange,
-    SettingOwner,
-    StateClass,
-    Suspect,
-)
-from multicast_harness._internal.replica.lasting.nodes import RecordedNode
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from ..kernel_state.listings import Recording
+from ..kernel_state.model import DeviceChange, LastingChange, SettingOwner, StateClass, Suspect
+from .nodes import RecordedNode
 
 _Test = Callable[[Device], bool]
 _RESTART = "a reboot or a restart of the network"

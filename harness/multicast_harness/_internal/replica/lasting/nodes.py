@@ -17,8 +17,8 @@ from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.outputs.read import read as read_output
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
-from multicast_harness._internal.replica.kernel_state.model import HostState
+from ..kernel_state.comparison import HostNetworkState
+from ..kernel_state.model import HostState
 
 
 class BootNetwork(NamedTuple):

@@ -18,14 +18,10 @@ from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
 from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import compile_firewall
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.replica.kernel_state.model import (
-    Exemption,
-    LastingChange,
-    SettingOwner,
-)
-from multicast_harness._internal.replica.lasting.nodes import RecordedNode
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
 from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
+from ..kernel_state.model import Exemption, LastingChange, SettingOwner
+from .nodes import RecordedNode
 
 _CLUSTER_FILE = "/etc/pve/firewall/cluster.fw"
 _ORDER = "the rules in this file precede the built-in rules for corosync and for management"

@@ -12,7 +12,7 @@ from itertools import groupby
 
 from multicast_harness._internal.plan.resolve.device_names import owner_of
 from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
-from multicast_harness._internal.reporting.diagram.model import BADGE_SLOT, STATUS_SLOT, BoxKind
+from .model import BADGE_SLOT, STATUS_SLOT, BoxKind
 
 MAX_NODES = 400
 """The maximum number of nodes that a diagram draws individually.

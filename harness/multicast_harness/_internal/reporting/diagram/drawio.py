@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from itertools import pairwise
 from xml.etree import ElementTree as ET
 
-from multicast_harness._internal.reporting.diagram.model import Box, BoxKind, Diagram, Line
-from multicast_harness._internal.reporting.diagram.xml_text import xml_text
+from .model import Box, BoxKind, Diagram, Line
+from .xml_text import xml_text
 
 _BOX = "strokeColor=#8fa0b3;fontColor=#1c2530;fontSize=11;"
 _STYLES = {

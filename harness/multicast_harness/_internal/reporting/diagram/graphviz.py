@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.reporting.diagram.model import Box, BoxKind, Diagram, Line
 from multicast_harness._internal.terminal import replace_unprintable
+from .model import Box, BoxKind, Diagram, Line
 
 _MAX_SIDE_BY_SIDE = 20
 """The maximum number of boxes for a top-down Graphviz layout.

@@ -13,12 +13,12 @@ from math import ceil, inf, sqrt
 
 from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.diagram.channels import LANE, Bus, Channel, channel_of
-from multicast_harness._internal.reporting.diagram.devices import MAX_NODES, Network, devices_of
-from multicast_harness._internal.reporting.diagram.model import Box, BoxKind, Diagram, Line
-from multicast_harness._internal.reporting.diagram.rows import Item, LinkRoute, Rows, rows_of
-from multicast_harness._internal.reporting.diagram.shapes import Arrival, Entry, Point, Shape, gap, shape_of
-from multicast_harness._internal.reporting.diagram.sizes import LINE_HEIGHT, text_width, truncate
+from .channels import LANE, Bus, Channel, channel_of
+from .devices import MAX_NODES, Network, devices_of
+from .model import Box, BoxKind, Diagram, Line
+from .rows import Item, LinkRoute, Rows, rows_of
+from .shapes import Arrival, Entry, Point, Shape, gap, shape_of
+from .sizes import LINE_HEIGHT, text_width, truncate
 
 _MARGIN = 16.0
 _SPACING = 28.0

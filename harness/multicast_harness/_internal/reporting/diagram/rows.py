@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.reporting.diagram.devices import Device, Link, Network
-from multicast_harness._internal.reporting.diagram.model import BoxKind
+from .devices import Device, Link, Network
+from .model import BoxKind
 
 if TYPE_CHECKING:
     import networkx

@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from itertools import accumulate
 from math import ceil
 
-from multicast_harness._internal.reporting.diagram.devices import Device
-from multicast_harness._internal.reporting.diagram.rows import Item
-from multicast_harness._internal.reporting.diagram.sizes import LINE_HEIGHT, Size, box_size, text_width
+from .devices import Device
+from .rows import Item
+from .sizes import LINE_HEIGHT, Size, box_size, text_width
 
 Point = tuple[float, float]
 _SPACING = 14.0

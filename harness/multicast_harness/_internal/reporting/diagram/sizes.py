@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from unicodedata import combining, east_asian_width
 
-from multicast_harness._internal.reporting.diagram.devices import Device
-from multicast_harness._internal.reporting.diagram.model import BADGE_SLOT, STATUS_SLOT
+from .devices import Device
+from .model import BADGE_SLOT, STATUS_SLOT
 
 NAME_HEIGHT = 16.0
 """The height of the first text line in a device's box. That line is set in bold at 13 px."""

@@ -12,17 +12,9 @@ from collections.abc import Iterator, Sequence
 from html import escape
 from itertools import pairwise
 
-from multicast_harness._internal.reporting.diagram.model import (
-    BADGE_SLOT,
-    STATUS_SLOT,
-    Box,
-    Diagram,
-    Highlight,
-    HighlightKind,
-    Line,
-)
-from multicast_harness._internal.reporting.diagram.sizes import BADGE_WIDTH, LINE_HEIGHT, NAME_HEIGHT
-from multicast_harness._internal.reporting.diagram.xml_text import xml_text
+from .model import BADGE_SLOT, STATUS_SLOT, Box, Diagram, Highlight, HighlightKind, Line
+from .sizes import BADGE_WIDTH, LINE_HEIGHT, NAME_HEIGHT
+from .xml_text import xml_text
 
 STYLE = """
 .network { --paper: #fff; --ink: #1c2530; --faint: #5b6876; --cable: #7b8896;

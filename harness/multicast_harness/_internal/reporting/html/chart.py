@@ -12,8 +12,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 
-from multicast_harness._internal.reporting.timeline.spans import MembershipSpan, merge_spans
-from multicast_harness._internal.reporting.timeline.summary import format_names, natural_sort_key
+from ..timeline.spans import MembershipSpan, merge_spans
+from ..timeline.summary import format_names, natural_sort_key
 
 _MAX_NODE_TRACKS = 24
 """The maximum number of nodes that each get a track. Above this number, similar tracks are merged."""

@@ -12,17 +12,17 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from multicast_harness._internal.analysis.explanation.model import HopKind
-from multicast_harness._internal.reporting.diagram.model import Diagram, Highlight, HighlightKind
-from multicast_harness._internal.reporting.diagram.svg import STYLE
-from multicast_harness._internal.reporting.html.chart import Section
-from multicast_harness._internal.reporting.html.path_highlight import locate_loss
-from multicast_harness._internal.reporting.html.picture import MarkedPicture, boxes_of, mark_picture
-from multicast_harness._internal.reporting.html.templating import render_template
-from multicast_harness._internal.reporting.html.timeline import Timeline, timeline_of
-from multicast_harness._internal.reporting.summary import Summary
-from multicast_harness._internal.reporting.timeline.model import LaneKind, RunTimeline
-from multicast_harness._internal.reporting.timeline.opening import FIND_FIX, summary_of
-from multicast_harness._internal.reporting.timeline.sentences import as_sentence, without_internal_notes
+from ..diagram.model import Diagram, Highlight, HighlightKind
+from ..diagram.svg import STYLE
+from ..summary import Summary
+from ..timeline.model import LaneKind, RunTimeline
+from ..timeline.opening import FIND_FIX, summary_of
+from ..timeline.sentences import as_sentence, without_internal_notes
+from .chart import Section
+from .path_highlight import locate_loss
+from .picture import MarkedPicture, boxes_of, mark_picture
+from .templating import render_template
+from .timeline import Timeline, timeline_of
 
 _MAX_CHANGES_IN_ACTION = 2
 _SETTING = re.compile(r"(?P<name>[\w -]+?) (?P<state>on|off|reset to the default)(?P<vlan> in VLAN \d+)?")

@@ -20,13 +20,13 @@ from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.html.assumptions import anonymized
-from multicast_harness._internal.reporting.html.masking import Mask
-from multicast_harness._internal.reporting.html.templating import render_template
-from multicast_harness._internal.reporting.results import STATES_BY_SEVERITY, Finding, Result
-from multicast_harness._internal.reporting.text import grid
-from multicast_harness._internal.reporting.text.assumptions import counted
-from multicast_harness._internal.reporting.timeline.summary import verdict_summary
+from ..results import STATES_BY_SEVERITY, Finding, Result
+from ..text import grid
+from ..text.assumptions import counted
+from ..timeline.summary import verdict_summary
+from .assumptions import anonymized
+from .masking import Mask
+from .templating import render_template
 
 _PASSED = "passed"
 _STATE_BY_EXIT_CODE = {
@@ -187,7 +187,7 @@ def _reason(outcome: Outcome, wrong: Sequence[Verdict]) -> str:
     if outcome.other is not None and outcome.other.error is not None:
         return f"could not be compared with {outcome.other.backend}: {_reason(outcome.other, ())}"
     if outcome.comparison is not None:
-        from multicast_harness._internal.reporting.text import comparison  # noqa: PLC0415  most runs have no comparison
+        from ..text import comparison  # noqa: PLC0415  most runs have no comparison
 
         return comparison.phrase(outcome.comparison)
     return next(iter(outcome.remarks), "the run was interrupted")

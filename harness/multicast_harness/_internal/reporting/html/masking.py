@@ -27,9 +27,9 @@ from multicast_harness._internal.plan.types.by_protocol import ByProtocol
 from multicast_harness._internal.plan.types.filters import FilterKind
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.reporting.html.vocabulary import is_allowed, is_generic_interface
 from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.profiles.loader import is_file
+from .vocabulary import is_allowed, is_generic_interface
 
 _NAMED_SECTIONS = {"ports": "port", "storm_control": "port", "acls": "name"}
 """The settings of a switch whose keys the user chooses, with the role of those keys."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.analysis.explanation.model import Explanation, HopKind
-from multicast_harness._internal.reporting.diagram.model import Diagram, Highlight, HighlightKind
+from ..diagram.model import Diagram, Highlight, HighlightKind
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

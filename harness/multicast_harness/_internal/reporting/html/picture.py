@@ -8,11 +8,11 @@ from dataclasses import dataclass, replace
 from markupsafe import Markup
 
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.diagram.layout import lay_out_state
-from multicast_harness._internal.reporting.diagram.model import GUESSED_PROFILE, Diagram, Highlight
-from multicast_harness._internal.reporting.diagram.svg import svg
-from multicast_harness._internal.reporting.timeline.summary import format_names
 from multicast_harness._internal.scenario.profiles.loader import load, names
+from ..diagram.layout import lay_out_state
+from ..diagram.model import GUESSED_PROFILE, Diagram, Highlight
+from ..diagram.svg import svg
+from ..timeline.summary import format_names
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

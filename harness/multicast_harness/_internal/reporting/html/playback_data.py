@@ -9,22 +9,10 @@ from collections.abc import Iterable
 from dataclasses import asdict
 
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.reporting.diagram.model import (
-    BADGE_SLOT,
-    STATUS_SLOT,
-    BoxKind,
-    Diagram,
-    Line,
-)
-from multicast_harness._internal.reporting.html.path_highlight import highlighted_path
-from multicast_harness._internal.reporting.html.timeline import by_stream
-from multicast_harness._internal.reporting.timeline.model import (
-    Event,
-    EventKind,
-    Pair,
-    ReceptionInterval,
-    RunTimeline,
-)
+from ..diagram.model import BADGE_SLOT, STATUS_SLOT, BoxKind, Diagram, Line
+from ..timeline.model import Event, EventKind, Pair, ReceptionInterval, RunTimeline
+from .path_highlight import highlighted_path
+from .timeline import by_stream
 
 _NO_PAIR = -1
 

@@ -20,23 +20,23 @@ from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.engine.runner.stored_runs import StoredRun, load
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.diagram.layout import describe_period, lay_out_state
-from multicast_harness._internal.reporting.diagram.model import Diagram
-from multicast_harness._internal.reporting.diagram.svg import STYLE, svg
-from multicast_harness._internal.reporting.html.assumptions import anonymized, for_customer
-from multicast_harness._internal.reporting.html.chart import Section
-from multicast_harness._internal.reporting.html.customer import Advice, customer_page
-from multicast_harness._internal.reporting.html.grid import masked, render_grid, result_of
-from multicast_harness._internal.reporting.html.masking import Mask
-from multicast_harness._internal.reporting.html.picture import lay_out_for_customer
-from multicast_harness._internal.reporting.html.playback_data import playback_data
-from multicast_harness._internal.reporting.html.templating import render_template
-from multicast_harness._internal.reporting.html.timeline import timeline_of
-from multicast_harness._internal.reporting.results import Result
-from multicast_harness._internal.reporting.summary import Summary
-from multicast_harness._internal.reporting.timeline.builder import build_timeline
-from multicast_harness._internal.reporting.timeline.model import RunTimeline
-from multicast_harness._internal.reporting.timeline.opening import FIND_FIX
+from ..diagram.layout import describe_period, lay_out_state
+from ..diagram.model import Diagram
+from ..diagram.svg import STYLE, svg
+from ..results import Result
+from ..summary import Summary
+from ..timeline.builder import build_timeline
+from ..timeline.model import RunTimeline
+from ..timeline.opening import FIND_FIX
+from .assumptions import anonymized, for_customer
+from .chart import Section
+from .customer import Advice, customer_page
+from .grid import masked, render_grid, result_of
+from .masking import Mask
+from .picture import lay_out_for_customer
+from .playback_data import playback_data
+from .templating import render_template
+from .timeline import timeline_of
 
 _TEST_ACTIONS = {
     "passed": "No change is needed.",

@@ -18,9 +18,9 @@ from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.reporting.html.assumptions import split_by_importance
-from multicast_harness._internal.reporting.timeline.opening import summary_of
-from multicast_harness._internal.reporting.timeline.summary import proven_cause
+from ..timeline.opening import summary_of
+from ..timeline.summary import proven_cause
+from .assumptions import split_by_importance
 
 _TEMPLATES = Path(__file__).parent / "templates"
 _CODE = re.compile(r"`([^`]+)`")

@@ -13,17 +13,8 @@ from itertools import pairwise
 
 from multicast_harness._internal.analysis.verdicts.availability import merged
 from multicast_harness._internal.analysis.verdicts.model import Reception
-from multicast_harness._internal.reporting.diagram.model import Diagram
-from multicast_harness._internal.reporting.html.chart import (
-    Axis,
-    Band,
-    Mark,
-    Section,
-    Track,
-    membership_section,
-    merge_similar,
-)
-from multicast_harness._internal.reporting.timeline.model import (
+from ..diagram.model import Diagram
+from ..timeline.model import (
     Lane,
     LaneKind,
     Pair,
@@ -32,6 +23,7 @@ from multicast_harness._internal.reporting.timeline.model import (
     StateInterval,
     SwitchStateKind,
 )
+from .chart import Axis, Band, Mark, Section, Track, membership_section, merge_similar
 
 _NAMES = {Reception.ALL: "all", Reception.SOME: "some", Reception.NOTHING: "nothing"}
 _Pattern = tuple[bool, tuple[ReceptionInterval, ...]]

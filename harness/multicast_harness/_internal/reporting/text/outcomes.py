@@ -11,9 +11,9 @@ from typing import Any
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.plan.relevance import omitted_assumptions
-from multicast_harness._internal.reporting.text.assumptions import block, counted
-from multicast_harness._internal.reporting.text.data import as_json
-from multicast_harness._internal.reporting.text.terminal import NOT_COMPARED, Compared, render, summary_line
+from .assumptions import block, counted
+from .data import as_json
+from .terminal import NOT_COMPARED, Compared, render, summary_line
 
 
 def text(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, width: int | None = None) -> str:
@@ -70,7 +70,7 @@ def _compared(outcome: Outcome) -> Compared:
     if other is None:
         return NOT_COMPARED
     if outcome.comparison is not None:
-        from multicast_harness._internal.reporting.text import comparison  # noqa: PLC0415  most runs have no comparison
+        from . import comparison  # noqa: PLC0415  most runs have no comparison
 
         phrase, lines = comparison.phrase(outcome.comparison), comparison.lines(outcome.comparison)
         passes = outcome.comparison.passes
@@ -106,7 +106,7 @@ def _compared_data(outcome: Outcome, other: Outcome) -> dict[str, Any]:
 
     The comparison result is None if either run has no verdicts.
     """
-    from multicast_harness._internal.reporting.text import comparison  # noqa: PLC0415
+    from . import comparison  # noqa: PLC0415
 
     held = outcome.comparison
     return {"comparison": None if held is None else comparison.as_data(held), "other": data(other)}

@@ -17,11 +17,11 @@ from multicast_harness._internal.analysis.observations.phrases import format_tim
 from multicast_harness._internal.analysis.verdicts.judge import overall
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.plan.types.model import ExpectTables, Plan
-from multicast_harness._internal.reporting.text import grid
-from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.scenario.source.duration import format_elapsed
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count
+from . import grid
+from .colour import Painter
 
 _INDENT = "    "
 _LEGEND = "(rows are senders, columns are receivers; # all arrived, + some arrived, . none arrived)"

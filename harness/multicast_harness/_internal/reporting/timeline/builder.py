@@ -27,12 +27,12 @@ from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.resolve.device_names import owner_of
 from multicast_harness._internal.plan.types.model import PeerKind, Plan
 from multicast_harness._internal.plan.types.network_states import ChangedSetting
-from multicast_harness._internal.reporting.timeline.device_events import DeviceLogs
-from multicast_harness._internal.reporting.timeline.model import Event, EventKind, Lane, LaneKind, RunTimeline
-from multicast_harness._internal.reporting.timeline.opening import with_opening
-from multicast_harness._internal.reporting.timeline.receptions import pairs_of, stream_of
-from multicast_harness._internal.reporting.timeline.summary import Loss, headline, loss_of
-from multicast_harness._internal.reporting.timeline.transitions import event_of, reception_changes
+from .device_events import DeviceLogs
+from .model import Event, EventKind, Lane, LaneKind, RunTimeline
+from .opening import with_opening
+from .receptions import pairs_of, stream_of
+from .summary import Loss, headline, loss_of
+from .transitions import event_of, reception_changes
 
 MAX_EVENTS = 3000
 """The maximum number of events in a timeline. If there are more events, the least informative are omitted."""

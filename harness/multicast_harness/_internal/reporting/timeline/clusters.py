@@ -21,9 +21,9 @@ from multicast_harness._internal.analysis.verdicts.phrases import elapsed
 from multicast_harness._internal.plan.types.expected import Origin
 from multicast_harness._internal.plan.types.model import Cast, ExpectCluster
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.reporting.timeline.model import ClusterTimeline
-from multicast_harness._internal.reporting.timeline.spans import MembershipSpan, merge_spans
-from multicast_harness._internal.reporting.timeline.summary import format_names
+from .model import ClusterTimeline
+from .spans import MembershipSpan, merge_spans
+from .summary import format_names
 
 _BRIEF_S = 5.0
 """The shortest delivery pause that counts as an outage."""

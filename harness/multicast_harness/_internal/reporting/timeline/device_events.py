@@ -10,12 +10,7 @@ from multicast_harness._internal.analysis.explanation.network_state import Netwo
 from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
 from multicast_harness._internal.analysis.observations.phrases import describe_change
 from multicast_harness._internal.analysis.observations.switch_log import Event as Logged
-from multicast_harness._internal.reporting.timeline.model import (
-    Event,
-    EventKind,
-    StateInterval,
-    SwitchStateKind,
-)
+from .model import Event, EventKind, StateInterval, SwitchStateKind
 
 _TABLES = {
     "member": (SwitchStateKind.MEMBER, EventKind.JOINED, EventKind.FORGOTTEN),

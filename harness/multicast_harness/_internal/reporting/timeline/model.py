@@ -13,8 +13,8 @@ from enum import Enum
 from multicast_harness._internal.analysis.explanation.model import Explanation
 from multicast_harness._internal.analysis.verdicts.model import Reception, Status, Verdict
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.reporting.summary import Summary
-from multicast_harness._internal.reporting.timeline.spans import MembershipSpan
+from ..summary import Summary
+from .spans import MembershipSpan
 
 
 class EventKind(Enum):

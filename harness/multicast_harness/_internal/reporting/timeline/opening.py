@@ -8,10 +8,10 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.engine.model.limits import refusals
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.summary import Summary
-from multicast_harness._internal.reporting.timeline.model import RunTimeline
-from multicast_harness._internal.reporting.timeline.sentences import as_sentence, join_sentences
-from multicast_harness._internal.reporting.timeline.summary import proven_cause
+from ..summary import Summary
+from .model import RunTimeline
+from .sentences import as_sentence, join_sentences
+from .summary import proven_cause
 
 FIND_FIX = "Correct the cause and repeat the run, or use `mcast fix` to search for a change."
 """The action for a fault whose fix is not known."""
@@ -22,7 +22,7 @@ def with_opening(story: RunTimeline, history: History) -> RunTimeline:
     """Add the membership of the clusters and the opening sentences to the timeline of a run."""
     outages: list[tuple[str, Verdict | None]] = []
     if any(tool.program == "corosync" for tool in history.plan.tools):
-        from multicast_harness._internal.reporting.timeline.clusters import cluster_timelines  # noqa: PLC0415  most plans have no cluster
+        from .clusters import cluster_timelines  # noqa: PLC0415  most plans have no cluster
 
         found = list(cluster_timelines(history))
         story = replace(story, clusters=tuple(cluster for cluster, _ in found))

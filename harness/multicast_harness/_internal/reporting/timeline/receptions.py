@@ -14,7 +14,7 @@ from multicast_harness._internal.analysis.verdicts.model import Reception
 from multicast_harness._internal.analysis.verdicts.pairs import Part
 from multicast_harness._internal.plan.types.model import Audience, Cast, Plan, PlanStream, Subject
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
-from multicast_harness._internal.reporting.timeline.model import Pair, ReceptionInterval
+from .model import Pair, ReceptionInterval
 
 _LOST = re.compile(rb"\0+")
 _MAX_GLITCH = 3

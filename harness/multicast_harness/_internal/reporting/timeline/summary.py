@@ -12,9 +12,9 @@ from multicast_harness._internal.analysis.observations.phrases import format_tim
 from multicast_harness._internal.analysis.verdicts.model import Reception, Status, Verdict
 from multicast_harness._internal.analysis.verdicts.phrases import elapsed
 from multicast_harness._internal.plan.types.model import ExpectProgram, ExpectTables
-from multicast_harness._internal.reporting.timeline.model import Pair, ReceptionInterval, StateInterval
-from multicast_harness._internal.reporting.timeline.transitions import ReceptionChange
 from multicast_harness._internal.text import join_names
+from .model import Pair, ReceptionInterval, StateInterval
+from .transitions import ReceptionChange
 
 _NUMBERED = re.compile(r"(.*?)([0-9]+)", re.ASCII)
 _SIMULTANEOUS_S = 1.0

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.analysis.observations.phrases import names
 from multicast_harness._internal.analysis.verdicts.model import Reception
-from multicast_harness._internal.reporting.timeline.model import Event, EventKind, Pair
+from .model import Event, EventKind, Pair
 
 _RANKS = {Reception.NOTHING: 0, Reception.SOME: 1, Reception.ALL: 2}
 _SIMULTANEOUS_S = 2.0

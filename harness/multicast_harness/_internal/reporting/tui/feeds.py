@@ -20,8 +20,8 @@ from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.timeline.builder import build_timeline, timeline_from_history
-from multicast_harness._internal.reporting.timeline.model import RunTimeline
+from ..timeline.builder import build_timeline, timeline_from_history
+from ..timeline.model import RunTimeline
 
 _REBUILD_EVERY_S = 0.25
 _MAX_CPU_SHARE = 0.1

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.reporting.timeline.model import Event, EventKind, RunTimeline
 from multicast_harness._internal.terminal import replace_unprintable
+from ..timeline.model import Event, EventKind, RunTimeline
 
 _SETTLES_S = 5.0
 """The delay, in seconds, before a reception event is printed.

@@ -16,16 +16,10 @@ from rich.text import Text
 
 from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.analysis.verdicts.model import Matrix
-from multicast_harness._internal.reporting.text import grid
-from multicast_harness._internal.reporting.timeline.model import EventKind, RunTimeline
-from multicast_harness._internal.reporting.tui.lines import line, printable
-from multicast_harness._internal.reporting.tui.snapshot import (
-    Ports,
-    SwitchState,
-    last_events,
-    reception_at,
-    switches_at,
-)
+from ..text import grid
+from ..timeline.model import EventKind, RunTimeline
+from .lines import line, printable
+from .snapshot import Ports, SwitchState, last_events, reception_at, switches_at
 
 _COLOURS = {
     EventKind.LOST: "red",

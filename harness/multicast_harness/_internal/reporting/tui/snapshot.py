@@ -8,14 +8,8 @@ from dataclasses import dataclass
 from multicast_harness._internal.analysis.verdicts.model import Matrix, Reception
 from multicast_harness._internal.plan.resolve.device_names import owner_of
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.timeline.model import (
-    Event,
-    Pair,
-    RunTimeline,
-    StateInterval,
-    SwitchStateKind,
-)
-from multicast_harness._internal.reporting.timeline.summary import format_names
+from ..timeline.model import Event, Pair, RunTimeline, StateInterval, SwitchStateKind
+from ..timeline.summary import format_names
 
 _SEEK_MARGIN_S = 0.05
 """The tolerance, in seconds, when playback jumps to the next change in the timeline.

@@ -9,13 +9,13 @@ from dataclasses import dataclass, replace
 from rich.live import Live
 
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.reporting.timeline.model import RunTimeline
-from multicast_harness._internal.reporting.tui.feeds import Feed
-from multicast_harness._internal.reporting.tui.keyboard import Key, Keyboard
-from multicast_harness._internal.reporting.tui.lines import Lines
-from multicast_harness._internal.reporting.tui.screen import Frame
-from multicast_harness._internal.reporting.tui.snapshot import Ports, next_change
 from multicast_harness._internal.terminal import raw_output
+from ..timeline.model import RunTimeline
+from .feeds import Feed
+from .keyboard import Key, Keyboard
+from .lines import Lines
+from .screen import Frame
+from .snapshot import Ports, next_change
 
 _POLL_S = 0.1
 _JUMP_S = 10.0

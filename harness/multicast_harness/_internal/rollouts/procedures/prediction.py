@@ -9,16 +9,13 @@ from multicast_harness._internal.changes.change_check.inputs.snapshot_files impo
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
 from multicast_harness._internal.ingest.edited_archives import apply_edits
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, Instructions
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.procedures.instructions.switches import (
-    confirmations,
-    save_commands,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.candidates import alternatives, best_order
-from multicast_harness._internal.rollouts.procedures.ordering.steps import with_undo_versions
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
+from .instructions.model import CommandBlock, Instructions
+from .instructions.steps import step_instructions
+from .instructions.switches import confirmations, save_commands
+from .ordering.candidates import alternatives, best_order
+from .ordering.steps import with_undo_versions
+from .ordering.syntax import StepParser
+from .recorded_state import with_recorded_state
 
 
 class PredictedInstructions(NamedTuple):

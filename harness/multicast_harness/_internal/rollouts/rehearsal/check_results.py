@@ -11,14 +11,14 @@ from typing import assert_never
 from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.rollouts.procedures.instructions.model import Instructions
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import (
+from ..procedures.instructions.model import Instructions
+from ..procedures.instructions.requirements import (
     PingRequirement,
     QueryRequirement,
     Requirement,
     VotesRequirement,
 )
-from multicast_harness._internal.rollouts.rehearsal.observation import StepResult
+from .observation import StepResult
 
 
 def failing_checks(instructions: Instructions, result: StepResult, *, is_last: bool) -> Iterator[str]:

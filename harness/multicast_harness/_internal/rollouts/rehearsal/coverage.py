@@ -25,20 +25,11 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.transients import restarts_link
-from multicast_harness._internal.rollouts.rehearsal.host_coverage import (
-    applied_changes,
-    runs_ignored_tree,
-    unsupported_interfaces,
-)
-from multicast_harness._internal.rollouts.rehearsal.switch_coverage import (
-    Place,
-    partly_applied_lines,
-    path_lines,
-    traffic_lines,
-)
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
+from ..procedures.ordering.steps import StepAction, StepTransition
+from ..procedures.ordering.transients import restarts_link
+from .host_coverage import applied_changes, runs_ignored_tree, unsupported_interfaces
+from .switch_coverage import Place, partly_applied_lines, path_lines, traffic_lines
 
 _FAILURE_SETTINGS = frozenset({ChangeEffect.FAILOVER, ChangeEffect.SHRINKING})
 """The settings that matter only when something fails, which a rehearsal does not show."""

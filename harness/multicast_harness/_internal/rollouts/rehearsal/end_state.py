@@ -16,8 +16,8 @@ from multicast_harness._internal.changes.tickets.check import Evaluate, TicketCh
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.rollouts.rehearsal.coverage import without_applied
-from multicast_harness._internal.rollouts.rehearsal.inputs import Rollout
+from .coverage import without_applied
+from .inputs import Rollout
 
 _RESULTS = {
     ExitCode.PASSED: "no fault was found",

@@ -9,20 +9,10 @@ from pathlib import Path
 from multicast_harness._internal.changes.needs.state import is_same_config
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.bundles import open_inputs
-from multicast_harness._internal.rollouts.procedures.ordering import proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import RolloutProcedure
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    RolloutStep,
-    StepTransition,
-    perform,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import (
-    InvalidStepError,
-    StepParser,
-    distribute,
-    source_folders,
-    split_step,
-)
+from ..procedures.ordering import proxmox
+from ..procedures.ordering.procedures import RolloutProcedure
+from ..procedures.ordering.steps import RolloutStep, StepTransition, perform
+from ..procedures.ordering.syntax import InvalidStepError, StepParser, distribute, source_folders, split_step
 
 MAX_STEPS = 500
 MAX_FILE_BYTES = 1 << 20

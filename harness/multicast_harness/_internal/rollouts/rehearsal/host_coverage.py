@@ -9,12 +9,12 @@ from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PO
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Port, Value
 from multicast_harness._internal.site.host_settings import options
 from multicast_harness._internal.site.host_settings.defaults import resolve_port, resolve_settings
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
+from .host_links import host_table
 
 _SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan", OVS_INTERNAL})
 """The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""

@@ -8,8 +8,6 @@ from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host, PolicyRoute
-from multicast_harness._internal.rollouts.rehearsal.links import VETH_PEER, LinkTable, ReplicaLink
-from multicast_harness._internal.rollouts.rehearsal.vswitch_table import VswitchPort, VswitchTable
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Bridge, Port, Settings, State
 from multicast_harness._internal.site.host_settings import options
@@ -21,6 +19,8 @@ from multicast_harness._internal.site.host_settings.interfaces import (
 )
 from multicast_harness._internal.site.host_settings.options import translate
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
+from .links import VETH_PEER, LinkTable, ReplicaLink
+from .vswitch_table import VswitchPort, VswitchTable
 
 
 def host_table(host: Host, vlans: Collection[int]) -> LinkTable:

@@ -27,16 +27,13 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import RolloutProcedure
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
-from multicast_harness._internal.rollouts.rehearsal import ticket_steps
-from multicast_harness._internal.rollouts.rehearsal.given_steps import StepLine, given_procedure
-from multicast_harness._internal.rollouts.rehearsal.intermediate_states import (
-    IntermediateState,
-    reject_idle_steps,
-)
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from ..procedures.ordering.procedures import RolloutProcedure
+from ..procedures.ordering.syntax import StepParser
+from ..procedures.recorded_state import with_recorded_state
+from . import ticket_steps
+from .given_steps import StepLine, given_procedure
+from .intermediate_states import IntermediateState, reject_idle_steps
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

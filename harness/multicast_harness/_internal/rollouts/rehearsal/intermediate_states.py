@@ -15,16 +15,12 @@ from multicast_harness._internal.changes.change_check.needs_check import NeedOpt
 from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.rollouts.procedures.ordering import differences
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    Operation,
-    StepAction,
-    StepTransition,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.rehearsal.coverage import without_applied
-from multicast_harness._internal.rollouts.rehearsal.given_steps import StepLine, given_procedure
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from ..procedures.ordering import differences
+from ..procedures.ordering.steps import Operation, StepAction, StepTransition
+from ..procedures.ordering.syntax import StepParser
+from .coverage import without_applied
+from .given_steps import StepLine, given_procedure
 
 _OPTIONS = NeedOptions(checks_order=False, simulates_networks=False)
 """The rehearsal itself finds the effects of an intermediate state, so only its lines need to be checked."""

@@ -12,14 +12,11 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHARE
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.replica.site_replica import SOURCE
-from multicast_harness._internal.rollouts.procedures.ordering.reconvergence import reconvergence_assumptions
-from multicast_harness._internal.rollouts.procedures.ordering.switch_commands import (
-    choose_commands,
-    switch_changes,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.vpc_suspension import suspension_assumptions
-from multicast_harness._internal.rollouts.rehearsal.manual_changes import may_lose_quorum_midway
-from multicast_harness._internal.rollouts.rehearsal.schedule import Slot
+from ..procedures.ordering.reconvergence import reconvergence_assumptions
+from ..procedures.ordering.switch_commands import choose_commands, switch_changes
+from ..procedures.ordering.vpc_suspension import suspension_assumptions
+from .manual_changes import may_lose_quorum_midway
+from .schedule import Slot
 
 
 def step_limits(start: SiteState, slot: Slot, label: str) -> Iterator[Assumption]:

@@ -6,15 +6,11 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.ingest.site_network.hosts import WHOLE_HOST
-from multicast_harness._internal.rollouts.rehearsal.vswitch_table import (
-    VswitchTable,
-    vswitch_additions,
-    vswitch_removals,
-)
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.options import BOND_DELAYS
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from .vswitch_table import VswitchTable, vswitch_additions, vswitch_removals
 
 VETH_PEER = "peer"
 """The kind of the second end of a veth pair, which is created and deleted together with the first end."""

@@ -15,15 +15,12 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.switching import Outage, PortKey
 from multicast_harness._internal.emit.model import Kind
 from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.multicast_templates import multicast_steps
-from multicast_harness._internal.rollouts.procedures.ordering.switch_settings import (
-    changed_lines,
-    changed_ports,
-)
-from multicast_harness._internal.rollouts.rehearsal.network import uses_multicast
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from ..procedures.ordering.assessments import assessment_of
+from ..procedures.ordering.multicast_templates import multicast_steps
+from ..procedures.ordering.switch_settings import changed_lines, changed_ports
+from .network import uses_multicast
 
 _WITHOUT_PORT_MODES = frozenset({"procurve", "fastpath", "fastiron"})
 """The platforms on which a port joins each VLAN separately, so that its mode follows from its VLANs."""

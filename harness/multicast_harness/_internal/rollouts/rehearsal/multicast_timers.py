@@ -12,13 +12,13 @@ from multicast_harness._internal.replica.site_replica import (
     plan_of_network,
     switch_timers_s,
 )
-from multicast_harness._internal.rollouts.procedures.instructions.file_steps import changed_files
-from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import switch_outages
-from multicast_harness._internal.rollouts.rehearsal.network import RehearsalNetwork
 from multicast_harness._internal.site.devices import Bridge
 from multicast_harness._internal.site.host_files import HOSTS_FILE
+from ..procedures.instructions.file_steps import changed_files
+from ..procedures.ordering.kernel_state import NetworkChange
+from ..procedures.ordering.steps import StepAction, StepTransition
+from ..procedures.ordering.switch_effects import switch_outages
+from .network import RehearsalNetwork
 
 _REPORT_DELAY_S = 10.0
 """The time for which hosts may still send reports after the last query, or after joining a group."""

@@ -25,21 +25,16 @@ from multicast_harness._internal.changes.needs.state import SiteState, link_addr
 from multicast_harness._internal.health.measurement import RunHealth, measure_health
 from multicast_harness._internal.health.symptom import Symptom, View
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import link_needs
-from multicast_harness._internal.rollouts.procedures.ordering.safety import (
-    Harm,
-    predict_harm,
-    predict_lost_group,
-    predict_pause_harm,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
-from multicast_harness._internal.rollouts.procedures.ordering.switch_commands import predict_interruption
-from multicast_harness._internal.rollouts.rehearsal.lab_daemon import has_hidden_split
-from multicast_harness._internal.rollouts.rehearsal.network import uses_multicast
-from multicast_harness._internal.rollouts.rehearsal.scenario import RehearsalScenario, may_flap
-from multicast_harness._internal.rollouts.rehearsal.schedule import Slot, new_ring_s
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.text import join_names
+from ..procedures.ordering.assessments import link_needs
+from ..procedures.ordering.safety import Harm, predict_harm, predict_lost_group, predict_pause_harm
+from ..procedures.ordering.steps import StepAction
+from ..procedures.ordering.switch_commands import predict_interruption
+from .lab_daemon import has_hidden_split
+from .network import uses_multicast
+from .scenario import RehearsalScenario, may_flap
+from .schedule import Slot, new_ring_s
 
 _Period = tuple[float, float]
 _Ring = tuple[str, ...]

@@ -12,11 +12,11 @@ from multicast_harness._internal.changes.needs.cablings.doubts import (
 )
 from multicast_harness._internal.changes.needs.cablings.search import Alternative
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import RolloutProcedure
-from multicast_harness._internal.rollouts.procedures.ordering.steps import perform
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.rehearsal.inputs import Rollout
-from multicast_harness._internal.rollouts.rehearsal.rehearser import ProcedureTrial
+from ..procedures.ordering.procedures import RolloutProcedure
+from ..procedures.ordering.steps import perform
+from ..procedures.ordering.syntax import StepParser
+from .inputs import Rollout
+from .rehearser import ProcedureTrial
 
 Predictor = Callable[[SiteState, RolloutProcedure], ProcedureTrial]
 """Predicts a procedure that begins in a state."""

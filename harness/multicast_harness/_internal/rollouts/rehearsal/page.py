@@ -9,11 +9,11 @@ from multicast_harness._internal.changes.change_check.report import describe_cha
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.reporting.html.templating import render_template
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.rehearsal import runbook_text
-from multicast_harness._internal.rollouts.rehearsal.observation import StepResult
-from multicast_harness._internal.rollouts.rehearsal.result import Rehearsal
-from multicast_harness._internal.rollouts.rehearsal.runbook import Runbook, RunbookStep
+from ..procedures.ordering.assessments import assessment_of
+from . import runbook_text
+from .observation import StepResult
+from .result import Rehearsal
+from .runbook import Runbook, RunbookStep
 
 _CHART_WIDTH = 1000
 _SWITCH_COMMANDS_S = 1.0

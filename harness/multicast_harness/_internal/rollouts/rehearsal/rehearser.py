@@ -24,26 +24,19 @@ from multicast_harness._internal.replica.budget import OutOfTimeError
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.replica.trial_lab import StalledError
-from multicast_harness._internal.rollouts.procedures.ordering.candidates import (
-    AlternativeProcedure,
-    alternatives,
-    best_order,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import (
-    RolloutProcedure,
-    find_rollback,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, with_undo_versions
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.rehearsal.given_steps import with_shared_copy
-from multicast_harness._internal.rollouts.rehearsal.known_limits import load_assumptions
-from multicast_harness._internal.rollouts.rehearsal.multicast_timers import MulticastTimers
-from multicast_harness._internal.rollouts.rehearsal.network import RehearsalNetwork
-from multicast_harness._internal.rollouts.rehearsal.observation import Observer, StepResult, predict
-from multicast_harness._internal.rollouts.rehearsal.scenario import RehearsalScenario
-from multicast_harness._internal.rollouts.rehearsal.schedule import schedule
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.text import join_names
+from ..procedures.ordering.candidates import AlternativeProcedure, alternatives, best_order
+from ..procedures.ordering.procedures import RolloutProcedure, find_rollback
+from ..procedures.ordering.steps import StepAction, with_undo_versions
+from ..procedures.ordering.syntax import StepParser
+from .given_steps import with_shared_copy
+from .known_limits import load_assumptions
+from .multicast_timers import MulticastTimers
+from .network import RehearsalNetwork
+from .observation import Observer, StepResult, predict
+from .scenario import RehearsalScenario
+from .schedule import schedule
 
 _SEEDS = (1, 2, 3)
 """The seeds of a run and of its retries. In virtual time, a race of corosync recurs with the same seed."""

@@ -10,16 +10,16 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.replica.site_replica import SOURCE
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, Instructions
-from multicast_harness._internal.rollouts.procedures.instructions.shell import Preamble
-from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.procedures.instructions.switches import save_commands
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.rollouts.rehearsal.check_results import failing_checks
-from multicast_harness._internal.rollouts.rehearsal.known_limits import step_limits
-from multicast_harness._internal.rollouts.rehearsal.observation import StepResult
-from multicast_harness._internal.rollouts.rehearsal.rehearser import ProcedureTrial
 from multicast_harness._internal.text import join_names
+from ..procedures.instructions.model import CommandBlock, Instructions
+from ..procedures.instructions.shell import Preamble
+from ..procedures.instructions.steps import step_instructions
+from ..procedures.instructions.switches import save_commands
+from ..procedures.ordering.steps import StepTransition
+from .check_results import failing_checks
+from .known_limits import step_limits
+from .observation import StepResult
+from .rehearser import ProcedureTrial
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -9,12 +9,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, CommandKind
-from multicast_harness._internal.rollouts.procedures.instructions.shell import Preamble
-from multicast_harness._internal.rollouts.procedures.instructions.switches import confirmations
-from multicast_harness._internal.rollouts.rehearsal.runbook import Runbook, RunbookStep
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.text import count, join_names
+from ..procedures.instructions.model import CommandBlock, CommandKind
+from ..procedures.instructions.shell import Preamble
+from ..procedures.instructions.switches import confirmations
+from .runbook import Runbook, RunbookStep
 
 COMMANDS_NOT_RUN = "These commands were not run on any device, so review them before you enter them."
 PREAMBLE_TITLE = "Shell functions"

@@ -29,34 +29,20 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
 )
 from multicast_harness._internal.replica.lab_corosync import with_image
 from multicast_harness._internal.replica.linux_states import Section, format_commands
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of, link_needs
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
-from multicast_harness._internal.rollouts.procedures.ordering.transients import (
-    LINK_RESTART_S,
-    restarted_vlans,
-    restarts_link,
-)
-from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.rollouts.rehearsal.links import LinkTable, reconcile
-from multicast_harness._internal.rollouts.rehearsal.network import LinkName, RehearsalNetwork, uses_multicast
-from multicast_harness._internal.rollouts.rehearsal.probes import NeedProbes
-from multicast_harness._internal.rollouts.rehearsal.schedule import (
-    FIREWALL_ACTIONS,
-    NETWORK_ACTIONS,
-    SMALL_CLUSTER,
-    Slot,
-)
-from multicast_harness._internal.rollouts.rehearsal.switch_outages import outage_steps
-from multicast_harness._internal.rollouts.rehearsal.token_limits import (
-    FEWER_ROTATIONS,
-    PACED_TOKEN,
-    idle_rotation_section,
-    pacing_commands,
-)
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.testing.scenario_data import BlockList, OneLine
 from multicast_harness._internal.testing.trial import duration, fencing_section
+from ..procedures.ordering.assessments import assessment_of, link_needs
+from ..procedures.ordering.steps import StepAction
+from ..procedures.ordering.transients import LINK_RESTART_S, restarted_vlans, restarts_link
+from .host_links import host_table
+from .links import LinkTable, reconcile
+from .network import LinkName, RehearsalNetwork, uses_multicast
+from .probes import NeedProbes
+from .schedule import FIREWALL_ACTIONS, NETWORK_ACTIONS, SMALL_CLUSTER, Slot
+from .switch_outages import outage_steps
+from .token_limits import FEWER_ROTATIONS, PACED_TOKEN, idle_rotation_section, pacing_commands
 
 CLUSTER = "cluster"
 

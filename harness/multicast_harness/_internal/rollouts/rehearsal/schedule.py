@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 
 from multicast_harness._internal.changes.needs.predicted_health import forms_ring
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of, link_needs
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
+from ..procedures.ordering.assessments import assessment_of, link_needs
+from ..procedures.ordering.steps import (
     Operation,
     RolloutStep,
     StepAction,
@@ -17,12 +17,8 @@ from multicast_harness._internal.rollouts.procedures.ordering.steps import (
     final_state,
     perform,
 )
-from multicast_harness._internal.rollouts.procedures.ordering.transients import (
-    TransientPhase,
-    list_phases,
-    negotiation_s,
-)
-from multicast_harness._internal.rollouts.rehearsal.multicast_timers import MulticastTimers
+from ..procedures.ordering.transients import TransientPhase, list_phases, negotiation_s
+from .multicast_timers import MulticastTimers
 
 PROBE_S = 2
 """The time that the connection probes need."""

@@ -5,9 +5,9 @@ from __future__ import annotations
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.changes.needs.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
-from multicast_harness._internal.rollouts.rehearsal.lab_daemon import has_hidden_split
-from multicast_harness._internal.rollouts.rehearsal.rehearser import ProcedureTrial
+from ..procedures.ordering.steps import StepAction
+from .lab_daemon import has_hidden_split
+from .rehearser import ProcedureTrial
 
 _KEEP_CONNECTIONS = frozenset({StepAction.FIREWALL, StepAction.SHARED_FIREWALL})
 

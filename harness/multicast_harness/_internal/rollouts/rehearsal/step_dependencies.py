@@ -6,8 +6,8 @@ from multicast_harness._internal.changes.change_check.line_diff import Unverifie
 from multicast_harness._internal.changes.change_check.needs_check import flooding_doubts
 from multicast_harness._internal.changes.change_check.report import ChangeReport
 from multicast_harness._internal.changes.needs.switching import Outage
-from multicast_harness._internal.rollouts.rehearsal.inputs import Rollout
-from multicast_harness._internal.rollouts.rehearsal.rehearser import ProcedureTrial
+from .inputs import Rollout
+from .rehearser import ProcedureTrial
 
 
 def step_dependencies(rollout: Rollout, trial: ProcedureTrial, end_state: ChangeReport) -> list[Unverified]:

@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness._internal.output import FolderFile
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, CommandKind
-from multicast_harness._internal.rollouts.rehearsal import runbook_text
-from multicast_harness._internal.rollouts.rehearsal.runbook import Runbook, RunbookStep
+from ..procedures.instructions.model import CommandBlock, CommandKind
+from . import runbook_text
+from .runbook import Runbook, RunbookStep
 
 _FolderEntry = tuple[str, FolderFile]
 _UNSAFE_CHARACTERS = re.compile(r"[^A-Za-z0-9._]+")

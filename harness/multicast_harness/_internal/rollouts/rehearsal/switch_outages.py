@@ -13,15 +13,11 @@ from multicast_harness._internal.emit.model import SWITCH_RESTART_S, Effect, Sco
 from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.replica.site_replica import SOURCE
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import (
-    End,
-    ends_of,
-    switch_outages,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.transients import LINK_RESTART_S, spare_time_s
-from multicast_harness._internal.rollouts.rehearsal.network import RehearsalNetwork
-from multicast_harness._internal.rollouts.rehearsal.schedule import Slot
+from ..procedures.ordering.assessments import assessment_of
+from ..procedures.ordering.switch_effects import End, ends_of, switch_outages
+from ..procedures.ordering.transients import LINK_RESTART_S, spare_time_s
+from .network import RehearsalNetwork
+from .schedule import Slot
 
 _TimedStep = tuple[float, Section]
 

@@ -17,16 +17,10 @@ from multicast_harness._internal.changes.tickets.planner import Planner
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import RolloutProcedure
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    Operation,
-    RolloutStep,
-    StepAction,
-    StepTransition,
-    perform,
-)
-from multicast_harness._internal.rollouts.rehearsal.given_steps import MAX_STEPS
+from ..procedures.ordering.assessments import assessment_of
+from ..procedures.ordering.procedures import RolloutProcedure
+from ..procedures.ordering.steps import Operation, RolloutStep, StepAction, StepTransition, perform
+from .given_steps import MAX_STEPS
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -26,26 +26,22 @@ from multicast_harness._internal.replica.budget import Budget
 from multicast_harness._internal.replica.lab_corosync import LabCorosync
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.replica.site_replica import SOURCE
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.differences import with_resolved_names
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, final_state
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.procedures.ordering.transients import LINK_RESTART_S
-from multicast_harness._internal.rollouts.rehearsal import coverage, other_cablings
-from multicast_harness._internal.rollouts.rehearsal.end_state import is_viable
-from multicast_harness._internal.rollouts.rehearsal.inputs import Rollout
-from multicast_harness._internal.rollouts.rehearsal.lab_daemon import describe_missing_ring
-from multicast_harness._internal.rollouts.rehearsal.rehearser import (
-    ProcedureTrial,
-    RehearsalOutcome,
-    Rehearser,
-)
-from multicast_harness._internal.rollouts.rehearsal.result import NOT_YET_REHEARSED, MissingLab, Rehearsal
-from multicast_harness._internal.rollouts.rehearsal.schedule import Slot
-from multicast_harness._internal.rollouts.rehearsal.start import compare_start
-from multicast_harness._internal.rollouts.rehearsal.step_dependencies import step_dependencies
-from multicast_harness._internal.rollouts.rehearsal.switch_outages import length_assumptions
+from ..procedures.ordering.assessments import assessment_of
+from ..procedures.ordering.differences import with_resolved_names
+from ..procedures.ordering.search import Goal, OrderSearch
+from ..procedures.ordering.steps import StepAction, final_state
+from ..procedures.ordering.syntax import StepParser
+from ..procedures.ordering.transients import LINK_RESTART_S
+from . import coverage, other_cablings
+from .end_state import is_viable
+from .inputs import Rollout
+from .lab_daemon import describe_missing_ring
+from .rehearser import ProcedureTrial, RehearsalOutcome, Rehearser
+from .result import NOT_YET_REHEARSED, MissingLab, Rehearsal
+from .schedule import Slot
+from .start import compare_start
+from .step_dependencies import step_dependencies
+from .switch_outages import length_assumptions
 
 DEFAULT_WITHIN_S = 1800.0
 _NO_REPLICA = "no replica runs"

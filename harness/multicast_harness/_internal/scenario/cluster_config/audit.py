@@ -5,15 +5,10 @@ from __future__ import annotations
 from functools import lru_cache
 from pathlib import Path
 
-from multicast_harness._internal.scenario.cluster_config import (
-    cluster_conf,
-    cman_audit,
-    corosync_audit,
-    corosync_conf,
-)
-from multicast_harness._internal.scenario.cluster_config.gaps import Audit
-from multicast_harness._internal.scenario.cluster_config.read import normalise
-from multicast_harness._internal.scenario.cluster_config.sections import parse
+from . import cluster_conf, cman_audit, corosync_audit, corosync_conf
+from .gaps import Audit
+from .read import normalise
+from .sections import parse
 
 _FILE = Path("config")
 

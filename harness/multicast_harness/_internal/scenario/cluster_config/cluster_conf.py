@@ -16,8 +16,6 @@ from xml.parsers import expat
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.net.protocols.totem.group import PORT
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.cluster_config.cmap import or_default, read_times, with_group
-from multicast_harness._internal.scenario.source.suggestions import closest
 from multicast_harness._internal.site.cluster import (
     ClusterConfig,
     ClusterNode,
@@ -28,6 +26,8 @@ from multicast_harness._internal.site.cluster import (
     Transport,
 )
 from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, find_key, key_names
+from ..source.suggestions import closest
+from .cmap import or_default, read_times, with_group
 
 _YES = frozenset({"yes", "on", "1", "true"})
 _MAX_DEPTH = 50

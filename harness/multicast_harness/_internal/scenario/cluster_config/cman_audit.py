@@ -8,17 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.scenario.cluster_config.cluster_conf import Element
-from multicast_harness._internal.scenario.cluster_config.gaps import (
-    REPEATED,
-    SECOND_LINK,
-    Audit,
-    Gap,
-    Setting,
-    quote,
-    setting_gap,
-)
 from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, Use, find_key
+from .cluster_conf import Element
+from .gaps import REPEATED, SECOND_LINK, Audit, Gap, Setting, quote, setting_gap
 
 
 def audit(root: Element) -> Audit:

@@ -13,7 +13,6 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Any
 
 from multicast_harness._internal.net.protocols.totem.group import group_of
-from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section
 from multicast_harness._internal.site.cluster import (
     ClusterConfig,
     ClusterNode,
@@ -33,6 +32,7 @@ from multicast_harness._internal.site.corosync_keys import (
     key_names,
     split_key,
 )
+from .sections import Entry, Section
 
 Cmap = Mapping[str, Entry]
 """The entries of a corosync.conf by key, such as ``totem.interface.1.mcastport``."""

@@ -8,24 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.assumptions import AssumptionKind
-from multicast_harness._internal.scenario.cluster_config.cmap import (
-    Cmap,
-    effective_node_id,
-    flatten,
-    link_number,
-    text,
-)
-from multicast_harness._internal.scenario.cluster_config.corosync_rejections import is_votequorum
-from multicast_harness._internal.scenario.cluster_config.gaps import (
-    Audit,
-    Gap,
-    Setting,
-    quote,
-    setting_gap,
-)
-from multicast_harness._internal.scenario.cluster_config.sections import Section
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.corosync_keys import Use, find_key
+from .cmap import Cmap, effective_node_id, flatten, link_number, text
+from .corosync_rejections import is_votequorum
+from .gaps import Audit, Gap, Setting, quote, setting_gap
+from .sections import Section
 
 _REDUNDANT_RINGS = "the redundant rings of corosync 2 are not modelled"
 _HEURISTICS = "the heuristics of the quorum device are never run, so they do not influence its vote"

@@ -10,7 +10,17 @@ from pathlib import Path
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.net.protocols.totem.group import PORT
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.cluster_config.cmap import (
+from multicast_harness._internal.site.cluster import (
+    MAX_LINKS,
+    ClusterConfig,
+    ClusterNode,
+    Program,
+    Times,
+    Transport,
+)
+from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, ONLY_KNET, key_names
+from ..source.suggestions import closest
+from .cmap import (
     Cmap,
     flatten,
     integer,
@@ -23,22 +33,8 @@ from multicast_harness._internal.scenario.cluster_config.cmap import (
     read_times,
     with_group,
 )
-from multicast_harness._internal.scenario.cluster_config.corosync_rejections import (
-    REJECTED,
-    RejectedConfigError,
-    rejections,
-)
-from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section, parse
-from multicast_harness._internal.scenario.source.suggestions import closest
-from multicast_harness._internal.site.cluster import (
-    MAX_LINKS,
-    ClusterConfig,
-    ClusterNode,
-    Program,
-    Times,
-    Transport,
-)
-from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, ONLY_KNET, key_names
+from .corosync_rejections import REJECTED, RejectedConfigError, rejections
+from .sections import Entry, Section, parse
 
 
 def read(text: str, file: Path) -> ClusterConfig:

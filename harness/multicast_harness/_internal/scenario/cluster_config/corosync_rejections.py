@@ -11,16 +11,6 @@ from pathlib import PurePosixPath
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S
-from multicast_harness._internal.scenario.cluster_config.cmap import (
-    Cmap,
-    entries,
-    integer,
-    link_number,
-    literal_address,
-    text,
-)
-from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section
-from multicast_harness._internal.scenario.source.suggestions import closest
 from multicast_harness._internal.site.cluster import (
     MAX_LINKS,
     ClusterConfig,
@@ -28,6 +18,9 @@ from multicast_harness._internal.site.cluster import (
     Transport,
 )
 from multicast_harness._internal.site.corosync_keys import ONLY_KNET, Key, Use, find_key, key_names, split_key
+from ..source.suggestions import closest
+from .cmap import Cmap, entries, integer, link_number, literal_address, text
+from .sections import Entry, Section
 
 REJECTED = "corosync would not start, because "
 

@@ -10,14 +10,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from multicast_harness._internal.scenario.cluster_config.cluster_conf import elements
-from multicast_harness._internal.scenario.cluster_config.cmap import flatten, link_number
-from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION, for_version
-from multicast_harness._internal.scenario.cluster_config.read import normalise, read
-from multicast_harness._internal.scenario.cluster_config.redaction import format_sections
-from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section, parse
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program
 from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, key_names
+from .cluster_conf import elements
+from .cmap import flatten, link_number
+from .old_versions import CURRENT_VERSION, for_version
+from .read import normalise, read
+from .redaction import format_sections
+from .sections import Entry, Section, parse
 
 _FILE = Path("corosync.conf")
 _CMAN_VERSION = re.compile(r"""(<cluster\b[^>]*?\bconfig_version\s*=\s*["'])[^"']*""")

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.assumptions import AssumptionKind
-from multicast_harness._internal.scenario.source.suggestions import closest
 from multicast_harness._internal.site.cluster import ClusterNode
 from multicast_harness._internal.site.corosync_keys import NETWORK_SECTIONS, Use, find_key, key_names
+from ..source.suggestions import closest
 
 SECOND_LINK = "only the first link of the cluster is modelled"
 NOT_MODELLED = "this cluster setting is not modelled"

@@ -10,16 +10,12 @@ from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.errors import Problem
-from multicast_harness._internal.scenario.cluster_config import cmap
-from multicast_harness._internal.scenario.cluster_config.audit import audit
-from multicast_harness._internal.scenario.cluster_config.corosync_rejections import (
-    corosync_3_conflicts,
-    is_for_corosync_2,
-    needs_corosync_3,
-)
-from multicast_harness._internal.scenario.cluster_config.read import normalise
-from multicast_harness._internal.scenario.cluster_config.sections import parse
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
+from . import cmap
+from .audit import audit
+from .corosync_rejections import corosync_3_conflicts, is_for_corosync_2, needs_corosync_3
+from .read import normalise
+from .sections import parse
 
 CURRENT_VERSION = 3
 OLD_TOKEN_MS = 1000

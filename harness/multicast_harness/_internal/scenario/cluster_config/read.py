@@ -8,9 +8,9 @@ from functools import lru_cache
 from pathlib import Path
 
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario.cluster_config import cluster_conf, corosync_conf
-from multicast_harness._internal.scenario.source.decoding import decode, normalise_pasted_text
 from multicast_harness._internal.site.cluster import ClusterConfig
+from ..source.decoding import decode, normalise_pasted_text
+from . import cluster_conf, corosync_conf
 
 MAX_BYTES = 1_000_000
 """The maximum size of a cluster configuration file, in bytes.

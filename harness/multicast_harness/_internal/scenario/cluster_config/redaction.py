@@ -14,11 +14,11 @@ from html import escape
 from pathlib import Path
 
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.cluster_config.cluster_conf import Element, elements
-from multicast_harness._internal.scenario.cluster_config.read import normalise
-from multicast_harness._internal.scenario.cluster_config.sections import Entry, Section, parse
 from multicast_harness._internal.secrets import HIDDEN, redact
 from multicast_harness._internal.site.corosync_keys import ANY, CMAN_ROOT, Trait, has_trait, key_names
+from .cluster_conf import Element, elements
+from .read import normalise
+from .sections import Entry, Section, parse
 
 _FILE = Path("cluster")
 _HARMLESS_VALUE = re.compile(

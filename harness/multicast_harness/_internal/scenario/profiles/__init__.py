@@ -10,24 +10,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.scenario.profiles.kernels import renamed
-from multicast_harness._internal.scenario.profiles.model import (
-    BehaviourClass,
-    DataPlane,
-    PlatformQuirks,
-    Profile,
-    Provenance,
-    QuerierDefaults,
-)
+from .kernels import renamed
+from .model import BehaviourClass, DataPlane, PlatformQuirks, Profile, Provenance, QuerierDefaults
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.profiles.loader import (
-        SUFFIX,
-        is_file,
-        load,
-        names,
-        read_profile,
-    )
+    from .loader import SUFFIX, is_file, load, names, read_profile
 
 __all__ = [
     "SUFFIX",
@@ -51,6 +38,6 @@ def __getattr__(name: str) -> object:
     """Import the loader lazily, because a lab process uses the platform types but does not read profiles."""
     if name not in _LAZY_NAMES:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from multicast_harness._internal.scenario.profiles import loader  # noqa: PLC0415
+    from . import loader  # noqa: PLC0415
 
     return getattr(loader, name)

@@ -8,9 +8,9 @@ from enum import Enum
 from typing import Any
 
 from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
-from multicast_harness._internal.scenario.profiles.inheritance import derive_profile
-from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS
-from multicast_harness._internal.scenario.profiles.model import DERIVED, Profile
+from .inheritance import derive_profile
+from .loader import QUERIER, SETTINGS
+from .model import DERIVED, Profile
 
 _SAMPLES: dict[str, tuple[object, ...]] = {
     "newest_version": (2, 3),

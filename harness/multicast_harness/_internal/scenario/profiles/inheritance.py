@@ -15,7 +15,7 @@ from ipaddress import IPv4Address
 from typing import Any
 
 from multicast_harness._internal.net.protocols.querier_times import update_derived
-from multicast_harness._internal.scenario.profiles.model import DERIVED, Profile, Provenance
+from .model import DERIVED, Profile, Provenance
 
 _NO_ADDRESS = IPv4Address(0)
 

@@ -30,27 +30,11 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     RelayTo,
     TopologyChange,
 )
-from multicast_harness._internal.scenario.profiles.inheritance import derive_profile
-from multicast_harness._internal.scenario.profiles.kernels import RENAMED_PROFILES, suggest_kernel_profile
-from multicast_harness._internal.scenario.profiles.model import (
-    DERIVED,
-    BehaviourClass,
-    DataPlane,
-    PlatformQuirks,
-    Profile,
-    Provenance,
-    QuerierDefaults,
-)
-from multicast_harness._internal.scenario.source import (
-    FilePosition,
-    Mapping,
-    Node,
-    Scalar,
-    Sequence,
-    closest,
-    read,
-)
-from multicast_harness._internal.scenario.source import duration as durations
+from ..source import FilePosition, Mapping, Node, Scalar, Sequence, closest, read
+from ..source import duration as durations
+from .inheritance import derive_profile
+from .kernels import RENAMED_PROFILES, suggest_kernel_profile
+from .model import DERIVED, BehaviourClass, DataPlane, PlatformQuirks, Profile, Provenance, QuerierDefaults
 
 FOLDER = Path(__file__).parent
 SUFFIX = ".profile.yaml"

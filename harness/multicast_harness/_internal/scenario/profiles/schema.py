@@ -9,18 +9,8 @@ from __future__ import annotations
 from enum import Enum
 from typing import Any, get_args, get_origin, get_type_hints
 
-from multicast_harness._internal.scenario.profiles.loader import (
-    IDENTITY,
-    MEASUREMENT,
-    OPTIONAL,
-    QUERIER,
-    SETTINGS,
-    ListOf,
-    Parse,
-    Table,
-    on_off,
-)
-from multicast_harness._internal.scenario.profiles.model import DERIVED, DataPlane, Profile, QuerierDefaults
+from .loader import IDENTITY, MEASUREMENT, OPTIONAL, QUERIER, SETTINGS, ListOf, Parse, Table, on_off
+from .model import DERIVED, DataPlane, Profile, QuerierDefaults
 
 Schema = dict[str, Any]
 

@@ -6,7 +6,7 @@ The key lists the parts of the imported configurations that the scenario does no
 from pydantic import ConfigDict, Field
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
-from multicast_harness._internal.scenario.strict import Strict
+from ..strict import Strict
 
 
 class AssumptionEntry(Strict):

@@ -12,8 +12,8 @@ from typing import Self
 from pydantic import Field, ValidationInfo, field_validator, model_validator
 
 from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
-from multicast_harness._internal.scenario.fields import AnyAddresses, Duration, Names
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import AnyAddresses, Duration, Names
+from ..strict import Strict
 
 MAX_MEMBER_LINKS = 8
 MAX_RESEND_IGMP = 255

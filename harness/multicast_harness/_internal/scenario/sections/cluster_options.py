@@ -7,8 +7,8 @@ from pydantic import BeforeValidator, Field, GetJsonSchemaHandler, WithJsonSchem
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
-from multicast_harness._internal.scenario.fields import DeviceName, Length, OnOff
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, Length, OnOff
+from ..strict import Strict
 
 
 class AlsoAccepts:

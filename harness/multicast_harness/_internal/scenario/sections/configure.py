@@ -8,9 +8,9 @@ from typing import Any, ClassVar
 
 from pydantic import Field
 
-from multicast_harness._internal.scenario.fields import DeviceName
-from multicast_harness._internal.scenario.sections.network import Network, Nodes, Router
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName
+from ..strict import Strict
+from .network import Network, Nodes, Router
 
 _HOST_HINTS = dict.fromkeys(
     {*Nodes.model_fields, *Router.model_fields} - {"on"},

@@ -4,16 +4,8 @@ from typing import Annotated, Literal, Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.scenario.fields import (
-    AnyAddress,
-    DeviceName,
-    Group,
-    HostSelection,
-    Name,
-    OnOff,
-    TimeExpression,
-)
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import AnyAddress, DeviceName, Group, HostSelection, Name, OnOff, TimeExpression
+from ..strict import Strict
 
 _Pair = Annotated[tuple[DeviceName, ...], Field(min_length=2, max_length=2)]
 

@@ -9,7 +9,7 @@ from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.scenario.fields import (
+from ..fields import (
     Audience,
     Between,
     DeviceName,
@@ -24,13 +24,13 @@ from multicast_harness._internal.scenario.fields import (
     SwitchName,
     TimeExpression,
 )
-from multicast_harness._internal.scenario.groups import Groups
-from multicast_harness._internal.scenario.sections.connections import Connects
-from multicast_harness._internal.scenario.sections.fencing import PauseSetting
-from multicast_harness._internal.scenario.sections.program_expectations import Exits, NeverPrints, Prints
-from multicast_harness._internal.scenario.sections.window import Window as Window  # noqa: PLC0414  re-exported
-from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.strict import Strict
+from ..groups import Groups
+from ..source import closest
+from ..strict import Strict
+from .connections import Connects
+from .fencing import PauseSetting
+from .program_expectations import Exits, NeverPrints, Prints
+from .window import Window as Window  # noqa: PLC0414  re-exported
 
 
 def check_bounds(at_least: float | None, at_most: float | None) -> None:

@@ -7,9 +7,9 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.scenario.fields import DeviceName, Duration, HostSelection, Length
-from multicast_harness._internal.scenario.sections.cluster_options import AlsoAccepts
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, Duration, HostSelection, Length
+from ..strict import Strict
+from .cluster_options import AlsoAccepts
 
 _POLICIES_OF = {
     "watchdog": ("proxmox", "sbd"),

@@ -4,8 +4,8 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.scenario.fields import DeviceName, OnOff, Texts
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, OnOff, Texts
+from ..strict import Strict
 
 
 class Firewall(Strict):

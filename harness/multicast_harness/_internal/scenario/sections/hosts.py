@@ -13,19 +13,9 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.host_config import IgnoredQuery
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.fields import (
-    AnyAddress,
-    AnyAddresses,
-    DeviceName,
-    Duration,
-    Group,
-    Length,
-    Mac,
-    OnOff,
-    TimeExpression,
-)
-from multicast_harness._internal.scenario.strict import Strict
-from multicast_harness._internal.scenario.values import parse_words
+from ..fields import AnyAddress, AnyAddresses, DeviceName, Duration, Group, Length, Mac, OnOff, TimeExpression
+from ..strict import Strict
+from ..values import parse_words
 
 _IGNORED = [kind.value for kind in IgnoredQuery]
 IgnoredQueries = Annotated[

@@ -5,8 +5,8 @@ from typing import Self
 from pydantic import Field, model_validator
 
 from multicast_harness._internal.image_sources import ImageSource, SourceKind
-from multicast_harness._internal.scenario.fields import DeviceName, Name, Texts
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, Name, Texts
+from ..strict import Strict
 
 
 class Image(Strict):

@@ -12,18 +12,9 @@ from typing import Annotated, Any, ClassVar, Self
 
 from pydantic import Discriminator, Field, Tag, model_validator
 
-from multicast_harness._internal.scenario.dscp import Dscps
-from multicast_harness._internal.scenario.fields import (
-    Bandwidth,
-    DeviceName,
-    Duration,
-    Length,
-    LinkName,
-    OnOff,
-    Pair,
-    Share,
-)
-from multicast_harness._internal.scenario.strict import Strict
+from ..dscp import Dscps
+from ..fields import Bandwidth, DeviceName, Duration, Length, LinkName, OnOff, Pair, Share
+from ..strict import Strict
 
 MAX_FLAPS = 1000
 

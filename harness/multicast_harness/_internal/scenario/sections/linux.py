@@ -4,8 +4,8 @@ from typing import Annotated, Self
 
 from pydantic import Discriminator, Field, StringConstraints, Tag, model_validator
 
-from multicast_harness._internal.scenario.fields import DeviceName, Name, OnOff
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, Name, OnOff
+from ..strict import Strict
 
 _Verbatim = Annotated[str, StringConstraints(strip_whitespace=False)]
 

@@ -19,7 +19,7 @@ from pydantic import (
 )
 from pydantic_core import PydanticCustomError
 
-from multicast_harness._internal.scenario.fields import (
+from ..fields import (
     Count,
     DeviceName,
     HostAddress,
@@ -36,20 +36,16 @@ from multicast_harness._internal.scenario.fields import (
     Subnet6,
     VlanId,
 )
-from multicast_harness._internal.scenario.sections.bonds import Bond
-from multicast_harness._internal.scenario.sections.firewall import Firewall as Firewall  # noqa: PLC0414  re-exported
-from multicast_harness._internal.scenario.sections.hosts import EmulatedHost
-from multicast_harness._internal.scenario.sections.links import CableImpairments, SpanningTree
-from multicast_harness._internal.scenario.sections.linux import Linux
-from multicast_harness._internal.scenario.sections.queriers import (
-    MldQuerierSetting,
-    QuerierSetting,
-    settings_or_switch,
-)
-from multicast_harness._internal.scenario.sections.routes import RoutesSetting
-from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.scenario.sections.vxlans import Vxlan
-from multicast_harness._internal.scenario.strict import Strict
+from ..strict import Strict
+from .bonds import Bond
+from .firewall import Firewall as Firewall  # noqa: PLC0414  re-exported
+from .hosts import EmulatedHost
+from .links import CableImpairments, SpanningTree
+from .linux import Linux
+from .queriers import MldQuerierSetting, QuerierSetting, settings_or_switch
+from .routes import RoutesSetting
+from .switches import Switch
+from .vxlans import Vxlan
 
 MAX_NODES = 1_000_000
 """The maximum number of nodes in a plan. Each backend has a separate limit for labs."""

@@ -5,8 +5,8 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 
 from pydantic import Discriminator, Field, Tag, model_validator
 
-from multicast_harness._internal.scenario.fields import DeviceName, HostSelection
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, HostSelection
+from ..strict import Strict
 
 
 class PartitionSides(Strict):

@@ -8,8 +8,8 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, model_validator
 
 from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
 from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
-from multicast_harness._internal.scenario.fields import VlanId
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import VlanId
+from ..strict import Strict
 
 _LAST_PROTOCOL, _LAST_PORT = 255, 65535
 

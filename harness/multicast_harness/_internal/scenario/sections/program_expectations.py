@@ -6,8 +6,8 @@ from typing import Annotated, ClassVar, Self
 
 from pydantic import AfterValidator, Field, StringConstraints, model_validator
 
-from multicast_harness._internal.scenario.fields import HostSelection, Length, Name
-from multicast_harness._internal.scenario.sections.window import Window
+from ..fields import HostSelection, Length, Name
+from .window import Window
 
 
 def _check_pattern(pattern: str) -> str:

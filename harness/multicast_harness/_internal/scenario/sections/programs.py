@@ -7,8 +7,8 @@ from pydantic import BeforeValidator, Field, GetJsonSchemaHandler, WithJsonSchem
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
-from multicast_harness._internal.scenario.fields import HostSelection, Name, Texts
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import HostSelection, Name, Texts
+from ..strict import Strict
 
 PROGRAM_ACTIONS = ("start_program", "stop_program", "kill_program", "pause_program", "resume_program")
 

@@ -4,16 +4,9 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag, WithJsonSchema
 
-from multicast_harness._internal.scenario.fields import (
-    Address,
-    Duration,
-    Length,
-    OnOff,
-    OnOffOrSettings,
-    QuerySource6,
-)
-from multicast_harness._internal.scenario.strict import Strict
-from multicast_harness._internal.scenario.values import parse_words
+from ..fields import Address, Duration, Length, OnOff, OnOffOrSettings, QuerySource6
+from ..strict import Strict
+from ..values import parse_words
 
 
 def _words(*words: str) -> WithJsonSchema:

@@ -8,10 +8,10 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, Discriminator, Field, Tag, WithJsonSchema
 
-from multicast_harness._internal.scenario.fields import Names
-from multicast_harness._internal.scenario.group_ranges import parse_groups
-from multicast_harness._internal.scenario.strict import Strict
-from multicast_harness._internal.scenario.values import parse_on_off
+from ..fields import Names
+from ..group_ranges import parse_groups
+from ..strict import Strict
+from ..values import parse_on_off
 
 
 def _parse_ranges(value: Any) -> tuple[str, ...]:

@@ -6,10 +6,10 @@ from typing import Annotated, Any, ClassVar, Literal, Self
 
 from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, model_validator
 
-from multicast_harness._internal.scenario.fields import Mtu, OnOff, VlanId
-from multicast_harness._internal.scenario.sections.bonds import LacpRate
-from multicast_harness._internal.scenario.strict import Strict
-from multicast_harness._internal.scenario.values import LAST_VLAN, parse_names, parse_vlan
+from ..fields import Mtu, OnOff, VlanId
+from ..strict import Strict
+from ..values import LAST_VLAN, parse_names, parse_vlan
+from .bonds import LacpRate
 
 DEFAULT_VLAN = 1
 ALL_VLANS = ((1, LAST_VLAN),)

@@ -5,9 +5,9 @@ from typing import Any, Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.scenario.fields import Length, OnOff
-from multicast_harness._internal.scenario.sections.switch_ports import SourceLines, SwitchPort
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import Length, OnOff
+from ..strict import Strict
+from .switch_ports import SourceLines, SwitchPort
 
 MIGRATE_TIME_S = 3.0
 """The time without a BPDU after which RSTP treats a port as an edge port (IEEE 802.1D-2004, 17.13.9)."""

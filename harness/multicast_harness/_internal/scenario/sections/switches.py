@@ -6,35 +6,18 @@ from typing import Annotated, ClassVar, Literal, Self
 
 from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, model_validator
 
-from multicast_harness._internal.scenario.fields import (
-    VLANS,
-    Address,
-    Count,
-    DeviceName,
-    Duration,
-    Group,
-    Length,
-    Names,
-    OnOff,
-    VlanKey,
-)
-from multicast_harness._internal.scenario.group_ranges import Groups
-from multicast_harness._internal.scenario.profiles.loader import MAX_GROUPS
-from multicast_harness._internal.scenario.sections.bonds import Bond
-from multicast_harness._internal.scenario.sections.firewall import ForwardFirewall
-from multicast_harness._internal.scenario.sections.port_filters import AclEntry, PrivateVlan
-from multicast_harness._internal.scenario.sections.queriers import MldQuerierSetting, QuerierSetting
-from multicast_harness._internal.scenario.sections.switch_ports import (
-    AclName,
-    PortName,
-    SourceLines,
-    SwitchPort,
-    check_members,
-)
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
-from multicast_harness._internal.scenario.storm_control import StormControl
-from multicast_harness._internal.scenario.strict import Strict
-from multicast_harness._internal.scenario.values import parse_words
+from ..fields import VLANS, Address, Count, DeviceName, Duration, Group, Length, Names, OnOff, VlanKey
+from ..group_ranges import Groups
+from ..profiles.loader import MAX_GROUPS
+from ..storm_control import StormControl
+from ..strict import Strict
+from ..values import parse_words
+from .bonds import Bond
+from .firewall import ForwardFirewall
+from .port_filters import AclEntry, PrivateVlan
+from .queriers import MldQuerierSetting, QuerierSetting
+from .switch_ports import AclName, PortName, SourceLines, SwitchPort, check_members
+from .switch_tree import SwitchTree
 
 MAX_SWITCHES = 9999
 """The maximum number of switches. A port's MAC address has four decimal digits for the switch number."""

@@ -4,24 +4,17 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.scenario.fields import (
-    DeviceName,
-    LinkName,
-    Name,
-    OnOff,
-    SwitchName,
-    TimeExpression,
-)
-from multicast_harness._internal.scenario.sections.configure import Configure
-from multicast_harness._internal.scenario.sections.connections import MoveAddress
-from multicast_harness._internal.scenario.sections.hosts import Forge
-from multicast_harness._internal.scenario.sections.images import Install
-from multicast_harness._internal.scenario.sections.links import Flap, Impair, Silence
-from multicast_harness._internal.scenario.sections.linux import LinuxStep
-from multicast_harness._internal.scenario.sections.partitions import PartitionValue
-from multicast_harness._internal.scenario.sections.programs import PROGRAM_ACTIONS, ProgramSelection
-from multicast_harness._internal.scenario.sections.switches import SwitchSettings
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, LinkName, Name, OnOff, SwitchName, TimeExpression
+from ..strict import Strict
+from .configure import Configure
+from .connections import MoveAddress
+from .hosts import Forge
+from .images import Install
+from .links import Flap, Impair, Silence
+from .linux import LinuxStep
+from .partitions import PartitionValue
+from .programs import PROGRAM_ACTIONS, ProgramSelection
+from .switches import SwitchSettings
 
 
 class Membership(Strict):

@@ -8,22 +8,12 @@ from typing import Annotated, Any, ClassVar, Literal, get_args
 from pydantic import Field, Tag
 
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.scenario.dscp import Dscp
-from multicast_harness._internal.scenario.fields import (
-    DeviceName,
-    Duration,
-    Group,
-    HostSelection,
-    Length,
-    Moment,
-    OnOff,
-    Rate,
-    TimeExpression,
-)
-from multicast_harness._internal.scenario.patterns import Patterned, shape_of
-from multicast_harness._internal.scenario.sections.cluster_options import KnetKeys, QuorumKeys
-from multicast_harness._internal.scenario.sections.fencing import FencingSetting
-from multicast_harness._internal.scenario.strict import Strict
+from ..dscp import Dscp
+from ..fields import DeviceName, Duration, Group, HostSelection, Length, Moment, OnOff, Rate, TimeExpression
+from ..patterns import Patterned, shape_of
+from ..strict import Strict
+from .cluster_options import KnetKeys, QuorumKeys
+from .fencing import FencingSetting
 
 _STARTS = "The start times of nodes that do not start with the others."
 _COMMON_HINTS = {
@@ -260,8 +250,8 @@ class CorosyncUse(ToolUse, QuorumKeys, CorosyncSettings):
         """The IP version of the cluster. A group overrides ``version``, which overrides the node list."""
         if self.group is not None or self.config is None:
             return super().ip_version
-        from multicast_harness._internal.scenario.cluster_config.cmap import ip_version_of  # noqa: PLC0415
-        from multicast_harness._internal.scenario.cluster_config.read import read  # noqa: PLC0415  most files embed no configuration
+        from ..cluster_config.cmap import ip_version_of  # noqa: PLC0415
+        from ..cluster_config.read import read  # noqa: PLC0415  most files embed no configuration
 
         try:
             config = read(self.config, Path("config"))

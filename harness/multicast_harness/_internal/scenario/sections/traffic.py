@@ -7,22 +7,13 @@ from typing import Annotated, Any, ClassVar, Literal
 from pydantic import Discriminator, Field, Tag, model_validator
 
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.scenario.dscp import Dscp
-from multicast_harness._internal.scenario.fields import (
-    Bandwidth,
-    DeviceName,
-    Group,
-    HostSelection,
-    Length,
-    Moment,
-    Rate,
-    TimeExpression,
-)
-from multicast_harness._internal.scenario.groups import Groups, parse_groups
-from multicast_harness._internal.scenario.patterns import Patterned
-from multicast_harness._internal.scenario.sections.connections import Connections
-from multicast_harness._internal.scenario.sections.tools import AnyToolUse, ToolUse, tool_of
-from multicast_harness._internal.scenario.strict import Strict
+from ..dscp import Dscp
+from ..fields import Bandwidth, DeviceName, Group, HostSelection, Length, Moment, Rate, TimeExpression
+from ..groups import Groups, parse_groups
+from ..patterns import Patterned
+from ..strict import Strict
+from .connections import Connections
+from .tools import AnyToolUse, ToolUse, tool_of
 
 _ANY_GROUP = IPv4Address("239.0.0.1")
 _DSCP = "The DSCP of the packets, as a number or a name such as cs6 or ef."

@@ -5,8 +5,8 @@ from typing import ClassVar
 
 from pydantic import Field
 
-from multicast_harness._internal.scenario.fields import DeviceName, Group, Names
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import DeviceName, Group, Names
+from ..strict import Strict
 
 
 class Vxlan(Strict):

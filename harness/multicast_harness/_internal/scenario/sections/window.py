@@ -5,8 +5,8 @@ from typing import ClassVar, Self
 
 from pydantic import Field, model_validator
 
-from multicast_harness._internal.scenario.fields import Moment, TimeExpression
-from multicast_harness._internal.scenario.strict import Strict
+from ..fields import Moment, TimeExpression
+from ..strict import Strict
 
 
 class Window(Strict):

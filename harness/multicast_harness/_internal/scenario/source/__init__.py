@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.scenario.source.node import (
+from .node import (
     Data,
     FilePosition,
     Mapping,
@@ -22,11 +22,11 @@ from multicast_harness._internal.scenario.source.node import (
     to_data,
     without,
 )
-from multicast_harness._internal.scenario.source.suggestions import closest
-from multicast_harness._internal.scenario.source.transform import APPENDED, merge, put, substitute
+from .suggestions import closest
+from .transform import APPENDED, merge, put, substitute
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.scenario.source.reader import parse, read
+    from .reader import parse, read
 
 __all__ = [
     "APPENDED",
@@ -54,6 +54,6 @@ def __getattr__(name: str) -> object:
     """Import the reader lazily, because a lab process does not read YAML."""
     if name not in {"parse", "read"}:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from multicast_harness._internal.scenario.source import reader  # noqa: PLC0415
+    from . import reader  # noqa: PLC0415
 
     return getattr(reader, name)

@@ -19,23 +19,9 @@ from pathlib import Path
 import yaml
 
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario.source.decoding import (
-    OPENING,
-    closing,
-    decode,
-    describe_unclosed_quote,
-    normalise_pasted_text,
-    unquoted,
-)
-from multicast_harness._internal.scenario.source.node import (
-    FilePosition,
-    Mapping,
-    Node,
-    Scalar,
-    ScalarValue,
-    Sequence,
-)
 from multicast_harness._internal.terminal import strip_controls
+from .decoding import OPENING, closing, decode, describe_unclosed_quote, normalise_pasted_text, unquoted
+from .node import FilePosition, Mapping, Node, Scalar, ScalarValue, Sequence
 
 MAX_BYTES = 1_000_000
 """The maximum size of a YAML file, in bytes.

@@ -12,8 +12,8 @@ from collections.abc import Sequence as AnySequence
 from typing import assert_never
 
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.scenario.source.node import Mapping, Node, Scalar, ScalarValue, Sequence
-from multicast_harness._internal.scenario.source.suggestions import closest
+from .node import Mapping, Node, Scalar, ScalarValue, Sequence
+from .suggestions import closest
 
 APPENDED = frozenset({"timeline", "expect"})
 """The scenario lists that a variant appends to. All other lists are replaced."""

@@ -8,11 +8,11 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.assumed_delays import assumed_without_tree
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.search.audit.failures import Inventory
-from multicast_harness._internal.search.audit.model import Failure, FailureKind
-from multicast_harness._internal.search.audit.returns import blocking_ports
-from multicast_harness._internal.search.audit.site import AuditedNetwork
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, USUAL_ROOT_TIMERS
+from .failures import Inventory
+from .model import Failure, FailureKind
+from .returns import blocking_ports
+from .site import AuditedNetwork
 
 _TIMELINE = "the timeline is ignored, so the network is audited in its initial state"
 _TRAFFIC = "other traffic is ignored"

@@ -20,8 +20,8 @@ from multicast_harness._internal.plan.types.model import End, PeerKind
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.bonds import BondMode
 from multicast_harness._internal.scenario.source import Data
-from multicast_harness._internal.search.audit.model import Failure, FailureKind, StepData
-from multicast_harness._internal.search.audit.site import AuditedNetwork, ResolvedScenario
+from .model import Failure, FailureKind, StepData
+from .site import AuditedNetwork, ResolvedScenario
 
 _TRANSMIT_BALANCING = (
     "a bond in mode {mode} also transmits on its standby members, but the model uses only the active member"

@@ -28,7 +28,7 @@ from multicast_harness._internal.engine.runner.predict import Prediction
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
 from multicast_harness._internal.plan.types.model import ExpectCluster
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.search.audit.model import Impact
+from .model import Impact
 
 _LATE_S = 30.0
 """The minimum delay between a failure and a pause for which ``describe`` reports the delay."""

@@ -16,20 +16,20 @@ from multicast_harness._internal.plan.types.model import PeerKind
 from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate
 from multicast_harness._internal.scenario.sections.network import Nic
 from multicast_harness._internal.scenario.source import Data, to_data
-from multicast_harness._internal.search.audit.failures import Inventory
-from multicast_harness._internal.search.audit.model import FailureKind, Impact, RemedyKind, Trial
-from multicast_harness._internal.search.audit.returns import blocking_ports
-from multicast_harness._internal.search.audit.site import AuditedNetwork
-from multicast_harness._internal.search.fix.failover_candidates import (
+from multicast_harness._internal.site.changes import ManualEdit, SiteChange
+from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.testing.trial import Edit, duration
+from ..fix.failover_candidates import (
     portfast_change,
     slow_channels,
     switch_entry,
     updelay_change,
     written_bonds,
 )
-from multicast_harness._internal.site.changes import ManualEdit, SiteChange
-from multicast_harness._internal.site.cluster import Transport
-from multicast_harness._internal.testing.trial import Edit, duration
+from .failures import Inventory
+from .model import FailureKind, Impact, RemedyKind, Trial
+from .returns import blocking_ports
+from .site import AuditedNetwork
 
 _HOSTS = frozenset({FailureKind.NODE, FailureKind.QUORUM_DEVICE})
 _SILENT = frozenset({FailureKind.LINK_SILENT, FailureKind.MEMBER_SILENT})

@@ -10,16 +10,10 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
-from multicast_harness._internal.search.audit.failures import Inventory
-from multicast_harness._internal.search.audit.model import (
-    BlockingPort,
-    Failure,
-    FailureKind,
-    StepData,
-    Trial,
-)
-from multicast_harness._internal.search.audit.site import AuditedNetwork
-from multicast_harness._internal.search.fix.failover_candidates import fail_back_switch, written_bonds
+from ..fix.failover_candidates import fail_back_switch, written_bonds
+from .failures import Inventory
+from .model import BlockingPort, Failure, FailureKind, StepData, Trial
+from .site import AuditedNetwork
 
 _FLAP_S = 1.0
 _RESTART_S = 60.0

@@ -14,21 +14,16 @@ from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.conditional import without_folder
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.search.audit import coverage, reproduction
-from multicast_harness._internal.search.audit.failures import Inventory, pairs_of
-from multicast_harness._internal.search.audit.impact import (
-    Observation,
-    describe,
-    describe_idle_nodes,
-    observe,
-)
-from multicast_harness._internal.search.audit.model import AuditResult, Failure, Finding, Remedy, Trial
-from multicast_harness._internal.search.audit.remedies import Adviser, Candidate, remedy_change
-from multicast_harness._internal.search.audit.returns import returns_of
-from multicast_harness._internal.search.audit.site import AuditedNetwork, read_site
-from multicast_harness._internal.search.fix.verification import Verification, verify
 from multicast_harness._internal.testing.trial import GENERATED
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
+from ..fix.verification import Verification, verify
+from . import coverage, reproduction
+from .failures import Inventory, pairs_of
+from .impact import Observation, describe, describe_idle_nodes, observe
+from .model import AuditResult, Failure, Finding, Remedy, Trial
+from .remedies import Adviser, Candidate, remedy_change
+from .returns import returns_of
+from .site import AuditedNetwork, read_site
 
 OnProgress = Callable[[int, int, str], None]
 """A function that receives the number of finished predictions, their current total, and a description."""

@@ -19,9 +19,9 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.scenario.source import Data, closest
-from multicast_harness._internal.search.audit.model import Failure
 from multicast_harness._internal.site_options import NO_FENCING
 from multicast_harness._internal.testing.trial import Edit, duration, edited, fencing_section
+from .model import Failure
 
 _CONSENSUS_FACTOR = 1.2
 _FORMATION_S = 15.0

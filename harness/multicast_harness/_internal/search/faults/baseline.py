@@ -7,7 +7,7 @@ from collections.abc import Callable
 from multicast_harness._internal.engine.common.programs import TimeStalledError
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.scenario.model import Environment
-from multicast_harness._internal.search.faults.schedule import Trial
+from .schedule import Trial
 
 
 def run_baseline(run: Callable[[Environment], Trial], specified: Environment | None) -> Trial:

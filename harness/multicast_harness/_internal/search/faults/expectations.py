@@ -24,11 +24,11 @@ from multicast_harness._internal.reporting.text.terminal import render
 from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant, load, revise_variant
 from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source import APPENDED, Mapping, merge, parse, to_data
-from multicast_harness._internal.search.faults.baseline import run_baseline
-from multicast_harness._internal.search.faults.schedule import Schedule, Trial, save_schedule, timeline
-from multicast_harness._internal.search.faults.space import Faults, FaultSpace
 from multicast_harness._internal.testing.scenario_data import BlockList, dump_scenario
 from multicast_harness._internal.testing.trial import duration
+from .baseline import run_baseline
+from .schedule import Schedule, Trial, save_schedule, timeline
+from .space import Faults, FaultSpace
 
 _GENERATED = Path("fault schedule")
 _DEFAULT_WINDOW = (0.1, 0.5)

@@ -16,8 +16,8 @@ from typing import Any
 from hypothesis import HealthCheck, Phase, Verbosity, given, settings, strategies
 from hypothesis.database import InMemoryExampleDatabase
 
-from multicast_harness._internal.search.faults.schedule import Schedule
-from multicast_harness._internal.search.faults.space import KINDS, Choice, FaultSpace
+from .schedule import Schedule
+from .space import KINDS, Choice, FaultSpace
 
 _VARIATIONS = 4096
 _BYTES_PER_FAULT = 64

@@ -18,13 +18,13 @@ from typing import TYPE_CHECKING, Protocol
 from multicast_harness._internal.engine.batch.processes import answers_to_stream
 from multicast_harness._internal.engine.common.programs import TimeStalledError
 from multicast_harness._internal.errors import ArgumentError, HarnessError, HostError, LabError
-from multicast_harness._internal.search.faults.result import MAX_SKIPS_PER_RUN, SearchResult
-from multicast_harness._internal.search.faults.schedule import Fault, Schedule, Trial
-from multicast_harness._internal.search.faults.space import FaultSpace
 from multicast_harness._internal.text import count
+from .result import MAX_SKIPS_PER_RUN, SearchResult
+from .schedule import Fault, Schedule, Trial
+from .space import FaultSpace
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.search.faults.generation import Generator
+    from .generation import Generator
 
 DEFAULT_SCHEDULES = 100
 
@@ -66,7 +66,7 @@ class Subject(Protocol):
 def import_generator() -> type[Generator]:
     """Import the class that uses Hypothesis. Raises HostError if Hypothesis is not installed."""
     try:
-        from multicast_harness._internal.search.faults.generation import Generator  # noqa: PLC0415  optional
+        from .generation import Generator  # noqa: PLC0415  optional
     except ModuleNotFoundError as error:
         problem = f"the fault search needs {error.name}"
         raise HostError(problem, "pip install 'multicast-harness[search]'") from None

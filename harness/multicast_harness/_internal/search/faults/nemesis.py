@@ -29,10 +29,10 @@ from multicast_harness._internal.errors import ArgumentError, HostError
 from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import Environment
-from multicast_harness._internal.search.faults.baseline import run_baseline
-from multicast_harness._internal.search.faults.schedule import Fault, Schedule, Trial, save_schedule
-from multicast_harness._internal.search.faults.space import Faults, FaultSpace
 from multicast_harness._internal.testing.fixture import Lab, LabFailure, Node, Program, open_lab
+from .baseline import run_baseline
+from .schedule import Fault, Schedule, Trial, save_schedule
+from .space import Faults, FaultSpace
 
 _HARNESS = Path(__file__).parents[2]
 _WINDOW = (0.0, 60.0)

@@ -14,10 +14,10 @@ from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.reporting.text.assumptions import block
 from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.search.faults.schedule import Schedule, Trial, timeline
-from multicast_harness._internal.search.faults.space import KINDS, FaultSpace
 from multicast_harness._internal.text import count
 from multicast_harness._internal.verdict import decide
+from .schedule import Schedule, Trial, timeline
+from .space import KINDS, FaultSpace
 
 MAX_SKIPS_PER_RUN = 9
 """With more skips for each schedule that ran, a search has covered too few of the selected faults to pass."""

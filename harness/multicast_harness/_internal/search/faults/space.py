@@ -18,10 +18,10 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.flow_style import flow
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import closest, parse
-from multicast_harness._internal.search.audit.failures import Inventory
-from multicast_harness._internal.search.audit.model import Failure, FailureKind
-from multicast_harness._internal.search.audit.site import ResolvedScenario
-from multicast_harness._internal.search.faults.schedule import Fault, Schedule
+from ..audit.failures import Inventory
+from ..audit.model import Failure, FailureKind
+from ..audit.site import ResolvedScenario
+from .schedule import Fault, Schedule
 
 KINDS = {
     "partition": 2,

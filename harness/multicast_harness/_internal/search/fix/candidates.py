@@ -14,18 +14,13 @@ from itertools import chain
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.network import Link, Network
-from multicast_harness._internal.search.fix.cluster_candidates import setting_changes
-from multicast_harness._internal.search.fix.failover_candidates import failover_changes
-from multicast_harness._internal.search.fix.firewall_candidates import firewall_changes
-from multicast_harness._internal.search.fix.model import CandidateChange, Change, Place, Risk
-from multicast_harness._internal.search.fix.port_candidates import port_changes
-from multicast_harness._internal.search.fix.switch_candidates import switch_changes
-from multicast_harness._internal.search.fix.traffic_candidates import (
-    cluster_changes,
-    group_changes,
-    packet_size_changes,
-    ttl_changes,
-)
+from .cluster_candidates import setting_changes
+from .failover_candidates import failover_changes
+from .firewall_candidates import firewall_changes
+from .model import CandidateChange, Change, Place, Risk
+from .port_candidates import port_changes
+from .switch_candidates import switch_changes
+from .traffic_candidates import cluster_changes, group_changes, packet_size_changes, ttl_changes
 
 __all__ = ["CandidateChange", "Change", "Place", "Risk", "candidate_changes"]
 _ACCEPT_BRIDGED = "-I FORWARD -m physdev --physdev-is-bridged -j ACCEPT"

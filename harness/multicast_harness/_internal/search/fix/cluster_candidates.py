@@ -14,8 +14,8 @@ from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFIC
 from multicast_harness._internal.plan.types.fencing import STARTUP_GRACE_S, FencingKind
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.search.fix.model import CandidateChange, Risk
 from multicast_harness._internal.site.cluster import MAX_LINKS, KnetLink, LinkMode, Transport
+from .model import CandidateChange, Risk
 
 _LONGER_TOKENS_S = (5.0, 10.0)
 _FENCING_TOKENS_S = (*_LONGER_TOKENS_S, 20.0, 30.0)

@@ -9,7 +9,7 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.bonds import Bond, BondMode, LacpRate, PrimaryReselect
 from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.search.fix.model import CandidateChange, Change, Place, Risk
+from .model import CandidateChange, Change, Place, Risk
 
 _UPDELAY_MARGIN_S = 5.0
 """The time by which updelay exceeds the delay of a port, because a switch may detect the link later."""

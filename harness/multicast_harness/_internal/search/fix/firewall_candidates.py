@@ -39,9 +39,9 @@ from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.sections.firewall import Firewall
 from multicast_harness._internal.scenario.sections.network import Nodes
-from multicast_harness._internal.search.fix.model import CandidateChange, Change, Permitted, Risk
 from multicast_harness._internal.site.openings import ALL_GROUPS, MEMBERSHIP, ChainAddress, Opening
 from multicast_harness._internal.text import join_names
+from .model import CandidateChange, Change, Permitted, Risk
 
 _Sample = tuple[Packet, Direction, FlowContext]
 _Place = tuple[str, str, str]

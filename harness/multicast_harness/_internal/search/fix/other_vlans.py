@@ -18,8 +18,8 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.network import Network
-from multicast_harness._internal.search.fix.model import CandidateChange, Change, Risk
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from .model import CandidateChange, Change, Risk
 
 _DURATION = "600s"
 """The duration of the simulation that checks a fix for side effects on other VLANs.

@@ -19,9 +19,9 @@ from multicast_harness._internal.scenario.sections.network import Link, Network,
 from multicast_harness._internal.scenario.sections.switch_ports import DEFAULT_VLAN, SwitchPort
 from multicast_harness._internal.scenario.sections.switches import Switch
 from multicast_harness._internal.scenario.source import to_data
-from multicast_harness._internal.search.fix.firewall_candidates import cluster_ports
-from multicast_harness._internal.search.fix.model import CandidateChange, Change, Permitted, Place, Risk
 from multicast_harness._internal.site.port_flags import PORT_FLAGS
+from .firewall_candidates import cluster_ports
+from .model import CandidateChange, Change, Permitted, Place, Risk
 
 _USUAL_PORTS = range(5404, 5413)
 _TAG_FAULTS = {DisconnectionKind.TAG_MISMATCH, DisconnectionKind.NATIVE_MISMATCH}

@@ -10,10 +10,10 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionKind
 from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.search.fix.search import SearchResult
-from multicast_harness._internal.search.fix.verification import Verification, verify
 from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.verdict import decide
+from .search import SearchResult
+from .verification import Verification, verify
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -25,15 +25,10 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness._internal.scenario.source import Mapping, parse, put
-from multicast_harness._internal.search.fix.candidates import (
-    CandidateChange,
-    Change,
-    Risk,
-    candidate_changes,
-)
-from multicast_harness._internal.search.fix.cluster_guard import ClusterGuard
-from multicast_harness._internal.search.fix.other_vlans import OtherVlans
-from multicast_harness._internal.search.fix.verification import Verification, verify
+from .candidates import CandidateChange, Change, Risk, candidate_changes
+from .cluster_guard import ClusterGuard
+from .other_vlans import OtherVlans
+from .verification import Verification, verify
 
 MAX_CHANGES = 3
 """The maximum number of configuration changes in a fix.

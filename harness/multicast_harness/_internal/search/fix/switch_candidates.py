@@ -12,7 +12,7 @@ from multicast_harness._internal.net.protocols.querier_config import QuerierConf
 from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch
 from multicast_harness._internal.scenario.sections.network import Link, Network
 from multicast_harness._internal.scenario.sections.switches import Switch
-from multicast_harness._internal.search.fix.model import CandidateChange, Place, Risk
+from .model import CandidateChange, Place, Risk
 
 _NO_SETTINGS = frozenset(
     {

@@ -11,7 +11,7 @@ from multicast_harness._internal.plan.types.streams import Cast
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.search.fix.model import CandidateChange, Risk
+from .model import CandidateChange, Risk
 
 _IPV4 = 4
 _ORGANISATION = IPv4Network("239.192.0.0/14")

@@ -9,17 +9,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from multicast_harness._internal.site.attachments import OVS
-from multicast_harness._internal.site.devices import Bridge, Device, Port, Settings, Value
-from multicast_harness._internal.site.host_settings import options
-from multicast_harness._internal.site.host_settings.table import (
-    ARP_MODES,
-    BOND_MODES,
-    BOND_OPTIONS,
-)
-from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS
-from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, MAX_AGE_S
+from ..attachments import OVS
+from ..devices import Bridge, Device, Port, Settings, Value
+from ..hosts import BRIDGE_PORT, OPTIONS
+from ..port_trees import FORWARD_DELAY_S, MAX_AGE_S
+from . import options
+from .table import ARP_MODES, BOND_MODES, BOND_OPTIONS
+from .tools import Tool
 
 KERNEL_DEFAULTS = {**OPTIONS, "bridge": {**OPTIONS["bridge"], "mcast_snooping": "1"}}
 """The default options of the kernel for each kind of interface, by their keywords in iproute2."""

@@ -9,18 +9,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.site.attachments import OVS, FrameTracer
-from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Device, Port, Settings, State
-from multicast_harness._internal.site.host_settings import options
-from multicast_harness._internal.site.host_settings.defaults import (
-    bond_mode,
-    resolve_bond,
-    resolve_bridge,
-    resolve_port,
-    resolve_settings,
-)
-from multicast_harness._internal.site.host_settings.options import translate
-from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostRoute
+from ..attachments import OVS, FrameTracer
+from ..devices import STANDARD_MTU, Bridge, Device, Port, Settings, State
+from ..hosts import OVS_INTERNAL, HostRoute
+from . import options
+from .defaults import bond_mode, resolve_bond, resolve_bridge, resolve_port, resolve_settings
+from .options import translate
 
 _SET_BY_COMMANDS = frozenset(
     {"mtu", "other_addresses", "autostart", *options.BRIDGE, *options.BOND}

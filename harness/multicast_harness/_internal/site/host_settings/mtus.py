@@ -11,9 +11,9 @@ set, and a VLAN interface starts with the MTU of its parent, which it cannot exc
 
 from __future__ import annotations
 
-from multicast_harness._internal.site.devices import STANDARD_MTU, Device
-from multicast_harness._internal.site.host_settings.tools import IFUPDOWN2, Tool
-from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface
+from ..devices import STANDARD_MTU, Device
+from ..hosts import OVS_INTERNAL, HostInterface
+from .tools import IFUPDOWN2, Tool
 
 
 class MtuResolver:

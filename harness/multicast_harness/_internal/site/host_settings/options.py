@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from multicast_harness._internal.site.devices import Value
-from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS, ValueType
+from ..devices import Value
+from .table import BRIDGE_OPTIONS, PORT_OPTIONS, ValueType
 
 Translation = Mapping[str, tuple[str, Callable[[Value], str]]]
 """The keyword of each setting, and the function that formats its value."""

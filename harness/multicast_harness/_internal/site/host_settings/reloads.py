@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.site.attachments import FrameTracer
-from multicast_harness._internal.site.devices import Bridge, Device, Port
-from multicast_harness._internal.site.host_settings.defaults import bond_mode, resolve_bond, resolve_bridge
-from multicast_harness._internal.site.host_settings.tools import IFUPDOWN2, Tool
+from ..attachments import FrameTracer
+from ..devices import Bridge, Device, Port
+from .defaults import bond_mode, resolve_bond, resolve_bridge
+from .tools import IFUPDOWN2, Tool
 
 
 def kept_mtus(old: FrameTracer, new: FrameTracer) -> Iterator[str]:

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
-from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2, Tool
+from .tools import ANY_IFUPDOWN, IFUPDOWN2, Tool
 
 BOND_MODES = ("balance-rr", "active-backup", "balance-xor", "broadcast", "lacp", "balance-tlb", "balance-alb")
 """The modes in the order of their numbers. As on switches, 802.3ad is called ``lacp``."""

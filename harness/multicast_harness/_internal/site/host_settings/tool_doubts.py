@@ -7,17 +7,12 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.site.attachments import OVS
-from multicast_harness._internal.site.devices import Device, Port, Settings, Value
-from multicast_harness._internal.site.host_settings.defaults import (
-    bond_mode,
-    effective_bond_options,
-    resolve_bond,
-    resolve_bridge,
-)
-from multicast_harness._internal.site.host_settings.mtus import MtuResolver
-from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, Tool, format_tools
+from ..attachments import OVS
+from ..devices import Device, Port, Settings, Value
+from .defaults import bond_mode, effective_bond_options, resolve_bond, resolve_bridge
+from .mtus import MtuResolver
+from .table import BOND_OPTIONS, BRIDGE_OPTIONS
+from .tools import ANY_IFUPDOWN, Tool, format_tools
 
 _IFCFG = "ifcfg"
 

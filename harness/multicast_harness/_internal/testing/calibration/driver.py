@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from multicast_harness._internal.engine.netns.external.ports import ExternalPort, receive_frames
 from multicast_harness._internal.engine.netns.external.survey import Survey
 from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.testing.calibration.procedure import Procedure
+from .procedure import Procedure
 
 _PROGRESS_INTERVAL_S = 1.0
 

@@ -13,15 +13,9 @@ from dataclasses import dataclass
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil, HeaderCheck
 from multicast_harness._internal.net.wire.membership import Query
 from multicast_harness._internal.scenario.profiles.model import Profile, Value
-from multicast_harness._internal.testing.calibration.bench import LEARNING_S
-from multicast_harness._internal.testing.calibration.observations import (
-    IGNORED_QUERIES,
-    Observations,
-    Role,
-    Round,
-    Trial,
-)
-from multicast_harness._internal.testing.calibration.timers import TIMER_SLACK, Bounds, Timers
+from .bench import LEARNING_S
+from .observations import IGNORED_QUERIES, Observations, Role, Round, Trial
+from .timers import TIMER_SLACK, Bounds, Timers
 
 LINK_LOCAL = "floods_ipv4_link_local"
 MLD_VERSION = "newest_mld_version"

@@ -9,7 +9,7 @@ from itertools import permutations
 
 from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
 from multicast_harness._internal.net.wire.membership import Query
-from multicast_harness._internal.testing.calibration.bench import Change, Received
+from .bench import Change, Received
 
 IGNORED_QUERIES = (
     "the switch ignored the queries; if it accepts IGMP only from the VLAN's subnet, pass that with --subnet"

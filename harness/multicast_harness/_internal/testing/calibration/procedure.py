@@ -17,12 +17,8 @@ from typing import Any, TypeVar
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address, Query
-from multicast_harness._internal.testing.calibration.bench import (
-    Bench,
-    Experiment,
-    InconclusiveError,
-)
-from multicast_harness._internal.testing.calibration.observations import (
+from .bench import Bench, Experiment, InconclusiveError
+from .observations import (
     IGNORED_QUERIES,
     Expiry,
     Observations,
@@ -33,8 +29,8 @@ from multicast_harness._internal.testing.calibration.observations import (
     Snapshot,
     TimerSamples,
 )
-from multicast_harness._internal.testing.calibration.timers import Timers
-from multicast_harness._internal.testing.calibration.trials import FAST_QUERY_INTERVAL_S, Trials
+from .timers import Timers
+from .trials import FAST_QUERY_INTERVAL_S, Trials
 
 _Result = TypeVar("_Result")
 

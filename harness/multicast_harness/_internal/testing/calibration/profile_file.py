@@ -11,7 +11,7 @@ from datetime import date
 from multicast_harness._internal.scenario.profiles.alternatives import format_value
 from multicast_harness._internal.scenario.profiles.loader import QUERIER, SETTINGS, on_off
 from multicast_harness._internal.scenario.profiles.model import Profile, Value
-from multicast_harness._internal.testing.calibration.inference import Finding
+from .inference import Finding
 
 _SECTION = "querier_defaults."
 _PARSERS = {key: parse for key, (_, parse) in SETTINGS.items()}

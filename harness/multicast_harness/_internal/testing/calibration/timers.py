@@ -13,8 +13,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise, permutations
 
-from multicast_harness._internal.testing.calibration.bench import Change
-from multicast_harness._internal.testing.calibration.observations import Observations, Sample, Silence
+from .bench import Change
+from .observations import Observations, Sample, Silence
 
 TIMER_SLACK = 1.15
 """The factor by which samples of one timer may differ, because Linux rounds timers up by up to an eighth."""

@@ -26,15 +26,8 @@ from multicast_harness._internal.net.wire.membership import (
     Report,
     addresses,
 )
-from multicast_harness._internal.testing.calibration.bench import (
-    LEARNING_S,
-    Bench,
-    Change,
-    Experiment,
-    InconclusiveError,
-    Received,
-)
-from multicast_harness._internal.testing.calibration.observations import Role, Round, Trial
+from .bench import LEARNING_S, Bench, Change, Experiment, InconclusiveError, Received
+from .observations import Role, Round, Trial
 
 FAST_QUERY_INTERVAL_S = 2.0
 

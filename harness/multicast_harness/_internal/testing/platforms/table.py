@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.testing.platforms.catalogue import SITUATIONS
+from .catalogue import SITUATIONS
 
 HEADINGS = tuple(heading for situation in SITUATIONS for heading in situation.headings)
 

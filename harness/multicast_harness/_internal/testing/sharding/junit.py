@@ -12,7 +12,7 @@ from xml.etree import ElementTree as ET
 
 from multicast_harness._internal.reporting.html.target import Kind
 from multicast_harness._internal.reporting.text.assumptions import block
-from multicast_harness._internal.testing.sharding.record import RunResult
+from .record import RunResult
 
 KIND = Kind(name="JUnit file", mark="<testsuite", starts=(b"<",))
 _ELEMENTS = {

@@ -10,10 +10,10 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.testing.sharding.durations import Durations
-from multicast_harness._internal.testing.sharding.messages import overwritten_failures
-from multicast_harness._internal.testing.sharding.partition import Shard, partition_by_duration
-from multicast_harness._internal.testing.sharding.record import Recorder, Settings
+from .durations import Durations
+from .messages import overwritten_failures
+from .partition import Shard, partition_by_duration
+from .record import Recorder, Settings
 
 
 class LocalShard:

@@ -14,10 +14,10 @@ from dataclasses import dataclass
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.results import Result
 from multicast_harness._internal.scenario.file_names import scenario_stem
-from multicast_harness._internal.testing.sharding.messages import overwritten_failures, scenarios
-from multicast_harness._internal.testing.sharding.partition import Shard, ShardAssignment
-from multicast_harness._internal.testing.sharding.record import Record, RunResult, Settings
-from multicast_harness._internal.testing.sharding.selections import labelled, latest, results, selections
+from .messages import overwritten_failures, scenarios
+from .partition import Shard, ShardAssignment
+from .record import Record, RunResult, Settings
+from .selections import labelled, latest, results, selections
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

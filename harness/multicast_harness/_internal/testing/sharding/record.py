@@ -23,9 +23,9 @@ from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError,
 from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.results import STATES_BY_SEVERITY, Result, result_from_data
 from multicast_harness._internal.reporting.text import outcomes
-from multicast_harness._internal.testing.sharding.durations import total_duration_s
-from multicast_harness._internal.testing.sharding.partition import Shard, ShardAssignment
-from multicast_harness._internal.testing.sharding.walk import walk
+from .durations import total_duration_s
+from .partition import Shard, ShardAssignment
+from .walk import walk
 
 NAME = "shard.jsonl"
 PENDING = "shard.pending"

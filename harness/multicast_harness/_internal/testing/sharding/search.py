@@ -9,8 +9,8 @@ from pathlib import Path
 
 from multicast_harness._internal.engine.runner.folder import PLAN
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.testing.sharding.record import NAME, PENDING, Record, read
-from multicast_harness._internal.testing.sharding.walk import walk
+from .record import NAME, PENDING, Record, read
+from .walk import walk
 
 _SHARD_FOLDER = re.compile(r"shard-[0-9]+-of-[0-9]+")
 

@@ -12,8 +12,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.testing.sharding.partition import Shard
-from multicast_harness._internal.testing.sharding.record import Record, RunResult, Settings
+from .partition import Shard
+from .record import Record, RunResult, Settings
 
 _Selected = frozenset[tuple[str, Settings]]
 

@@ -16,7 +16,7 @@ from multicast_harness._internal.engine.runner.predict import Prediction
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.model import Origin, Plan
 from multicast_harness._internal.scenario.source.duration import text as seconds
-from multicast_harness._internal.testing.what_if.question import Question, Setting, VaryError
+from .question import Question, Setting, VaryError
 
 _SHARE = re.compile(r"\(([0-9.e-]+%)\)$")
 """Matches the worst-case percentage at the end of a verdict's description of the observed result

@@ -18,8 +18,8 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant, revise_variant
 from multicast_harness._internal.scenario.source import Mapping, put
-from multicast_harness._internal.testing.what_if import paths
-from multicast_harness._internal.testing.what_if.values import Value, ValuesError, read
+from . import paths
+from .values import Value, ValuesError, read
 
 OPTION = "--vary"
 _EXAMPLE = "switches.*.querier=on,off"

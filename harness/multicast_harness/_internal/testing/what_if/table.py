@@ -19,9 +19,9 @@ from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.scenario.file_names import scenario_stem
 from multicast_harness._internal.scenario.source import to_data
 from multicast_harness._internal.terminal import wrap_lines
-from multicast_harness._internal.testing.what_if.answer import Cell, Row
-from multicast_harness._internal.testing.what_if.question import Question
 from multicast_harness._internal.text import count
+from .answer import Cell, Row
+from .question import Question
 
 _GAP = "  "
 _REFUSED = "refused"

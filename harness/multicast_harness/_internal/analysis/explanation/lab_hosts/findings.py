@@ -10,22 +10,22 @@ import math
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.explanation.firewalls import (
+from multicast_harness._internal.analysis.observations.model import HostChecked
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.plan.types.routing import stays_on_link
+from ..firewalls import (
     describe_changers,
     describe_programs,
     drops_datagram,
     trace_firewall,
     trace_linux_state,
 )
-from multicast_harness._internal.analysis.explanation.hosts import trace_no_reports
-from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage, passages
-from multicast_harness._internal.analysis.explanation.model import Hop, HopKind
-from multicast_harness._internal.analysis.explanation.reasons import root_causes, sentences
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
-from multicast_harness._internal.analysis.observations.model import HostChecked
-from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
-from multicast_harness._internal.plan.types.routing import stays_on_link
+from ..hosts import trace_no_reports
+from ..model import Hop, HopKind
+from ..reasons import root_causes, sentences
+from ..subject import TracedDatagram
+from .passages import Passage, passages
 
 HOST_KINDS = frozenset({HopKind.SENDER, HopKind.ROUTER, HopKind.RECEIVER})
 _LEARNED = frozenset({"route", "membership"})

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
-from multicast_harness._internal.analysis.explanation.routed_path import has_other_route, networks
-from multicast_harness._internal.analysis.explanation.subject import TracedDatagram
 from multicast_harness._internal.plan.types.model import PlanHost, PlanStream
+from ..routed_path import has_other_route, networks
+from ..subject import TracedDatagram
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

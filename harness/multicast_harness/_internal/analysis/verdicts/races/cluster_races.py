@@ -12,16 +12,16 @@ from itertools import pairwise, product
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost
-from multicast_harness._internal.analysis.verdicts.availability import Availability, Period, clipped
-from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
-from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.outages import evaluate_with_outages
-from multicast_harness._internal.analysis.verdicts.races.random_outcomes import HEAVY_LOSS, lossy_periods
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import Expectation, ExpectCluster
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..availability import Availability, Period, clipped
+from ..host_load import end_time_s
+from ..model import Status, Verdict
+from ..outages import evaluate_with_outages
+from .random_outcomes import HEAVY_LOSS, lossy_periods
 
 _DETECTION_TOKENS = 2.2
 """The token timeout plus the default consensus timeout, in token timeouts."""

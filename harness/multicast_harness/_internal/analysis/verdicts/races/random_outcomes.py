@@ -15,8 +15,6 @@ from itertools import product
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
-from multicast_harness._internal.analysis.verdicts.pairs import Pair, select
-from multicast_harness._internal.analysis.verdicts.vendor_defaults import Domain, Evaluated
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -37,6 +35,8 @@ from multicast_harness._internal.plan.types.model import (
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..pairs import Pair, select
+from ..vendor_defaults import Domain, Evaluated
 
 HEAVY_LOSS = 0.05
 """The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""

@@ -8,16 +8,6 @@ from functools import cached_property
 from ipaddress import IPv4Address
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.cluster_needs.gateway_moves import (
-    has_no_remaining_user,
-)
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.losses import (
-    ConnectivityLoss,
-    MlagMismatch,
-    MovedGateway,
-)
-from multicast_harness._internal.changes.change_check.needs_check import NeedsCheck
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
 from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT, Health
@@ -35,6 +25,10 @@ from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from ..line_diff import SettingChange, Unverified
+from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway
+from ..needs_check import NeedsCheck
+from .gateway_moves import has_no_remaining_user
 
 Finding = Unverified | Assumption | ConnectivityLoss
 _NODE_LIST_KEYS = ("ring", "name", "nodeid", "{")

@@ -11,7 +11,6 @@ from dataclasses import replace
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.changes.needs.cablings.open_links import End
 from multicast_harness._internal.changes.needs.crossings import (
     NewCrossing,
@@ -35,6 +34,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import IGMP, Dire
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, UnsupportedRuleError
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.port_index import member_vlans
+from ..line_diff import Unverified
 
 _Crossing = NewCrossing[HostHop] | NewCrossing[PortHop]
 _SwitchVlan = tuple[str, int]

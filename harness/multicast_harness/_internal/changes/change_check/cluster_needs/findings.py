@@ -4,24 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.changes.change_check.cluster_needs.deliberate_moves import (
-    DeliberateMoves,
-    Finding,
-)
-from multicast_harness._internal.changes.change_check.cluster_needs.dependencies import LineDependencies
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.needs_check import (
-    NeedOptions,
-    NeedsCheck,
-    flooding_doubts,
-)
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
 from multicast_harness._internal.changes.needs.crossings import traced_routes
 from multicast_harness._internal.changes.needs.end_state.host_behaviour import reload_assumptions
 from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
 from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
 from multicast_harness._internal.changes.needs.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.load import Site
+from ..line_diff import SettingChange
+from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts
+from ..pairing import DevicePair
+from .deliberate_moves import DeliberateMoves, Finding
+from .dependencies import LineDependencies
 
 
 def revise_with_needs(

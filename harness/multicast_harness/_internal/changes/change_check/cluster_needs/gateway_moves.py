@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from multicast_harness._internal.changes.change_check.inventory import has_overlay
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.link_rules import Segment
+from ..inventory import has_overlay
 
 
 def has_no_remaining_user(gateway: Address, old: SiteState, new: SiteState) -> bool:

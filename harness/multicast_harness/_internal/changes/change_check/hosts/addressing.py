@@ -9,20 +9,11 @@ from dataclasses import dataclass
 from functools import lru_cache
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface
 
-from multicast_harness._internal.changes.change_check.hosts.differences import (
-    HostDifference,
-    Severity,
-    Surroundings,
-)
-from multicast_harness._internal.changes.change_check.hosts.routes import (
-    DEFAULT,
-    count_separated_routes,
-    route_terms,
-    routed_prefixes,
-)
 from multicast_harness._internal.ingest.configs.linux.static_routes import allows_remote_gateway
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.attachments import FrameTracer
+from .differences import HostDifference, Severity, Surroundings
+from .routes import DEFAULT, count_separated_routes, route_terms, routed_prefixes
 
 _InterfaceAddress = IPv4Interface | IPv6Interface
 

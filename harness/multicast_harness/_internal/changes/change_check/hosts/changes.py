@@ -9,36 +9,6 @@ from dataclasses import asdict, replace
 from functools import partial
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.blame import Blame, Culprit
-from multicast_harness._internal.changes.change_check.cluster_check import ClusterComparison
-from multicast_harness._internal.changes.change_check.host_ports import HostPorts
-from multicast_harness._internal.changes.change_check.hosts.addressing import without_prefix
-from multicast_harness._internal.changes.change_check.hosts.cluster_lines import unverified_cluster_lines
-from multicast_harness._internal.changes.change_check.hosts.differences import (
-    HostDifference,
-    Severity,
-    Surroundings,
-)
-from multicast_harness._internal.changes.change_check.hosts.firewalld import (
-    firewalld_findings,
-    is_compared_zone,
-)
-from multicast_harness._internal.changes.change_check.hosts.name_resolution import name_findings
-from multicast_harness._internal.changes.change_check.hosts.proxmox_firewall import (
-    proxmox_firewall_findings,
-)
-from multicast_harness._internal.changes.change_check.hosts.proxmox_inputs import Finding, proxmox_files
-from multicast_harness._internal.changes.change_check.hosts.proxmox_sdn import sdn_findings, vnet_vlans
-from multicast_harness._internal.changes.change_check.hosts.state import HostComparison
-from multicast_harness._internal.changes.change_check.hosts.validation import (
-    changed_tool_doubts,
-    new_invalid_options,
-)
-from multicast_harness._internal.changes.change_check.inputs.snapshot_files import UNNAMED_HOST
-from multicast_harness._internal.changes.change_check.inventory import Inventory
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss, MovedGateway
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
 from multicast_harness._internal.changes.needs.evidence import current_card_names
 from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE, NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
@@ -60,6 +30,24 @@ from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.switchports import switchports
+from ..blame import Blame, Culprit
+from ..cluster_check import ClusterComparison
+from ..host_ports import HostPorts
+from ..inputs.snapshot_files import UNNAMED_HOST
+from ..inventory import Inventory
+from ..line_diff import SettingChange, Unverified
+from ..losses import ConnectivityLoss, MovedGateway
+from ..pairing import DevicePair
+from .addressing import without_prefix
+from .cluster_lines import unverified_cluster_lines
+from .differences import HostDifference, Severity, Surroundings
+from .firewalld import firewalld_findings, is_compared_zone
+from .name_resolution import name_findings
+from .proxmox_firewall import proxmox_firewall_findings
+from .proxmox_inputs import Finding, proxmox_files
+from .proxmox_sdn import sdn_findings, vnet_vlans
+from .state import HostComparison
+from .validation import changed_tool_doubts, new_invalid_options
 
 _MAX_PARSES = 60
 """The limit on the partly reverted files that are parsed to find the lines behind one difference."""

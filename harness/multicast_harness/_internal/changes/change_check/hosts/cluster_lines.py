@@ -9,8 +9,6 @@ from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.cluster_check import ClusterComparison, change_effect
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
@@ -25,6 +23,8 @@ from multicast_harness._internal.site.corosync_keys import (
     is_default,
     split_key,
 )
+from ..cluster_check import ClusterComparison, change_effect
+from ..line_diff import SettingChange, Unverified
 
 _SNOOPING = re.compile(r"(?:mc|multicast[-_ .]?|mcast[-_])(?:vlan[-_])?(?:snoop|querier)", re.IGNORECASE)
 _DEFAULT_TOKEN_MS = {"corosync": 3000, "cman": 10_000}

@@ -5,15 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.hosts.firewall_lines import firewall_findings
-from multicast_harness._internal.changes.change_check.hosts.proxmox_inputs import (
-    Finding,
-    culprit_at,
-    unverified_at,
-)
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
     FILTER_TABLE,
     TOOLS,
@@ -21,6 +12,11 @@ from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
 )
 from multicast_harness._internal.ingest.configs.linux.proxmox.files import SourceLine
 from multicast_harness._internal.ingest.draft.evidence import HostRules
+from ..blame import Culprit
+from ..line_diff import Unverified
+from ..losses import ConnectivityLoss
+from .firewall_lines import firewall_findings
+from .proxmox_inputs import Finding, culprit_at, unverified_at
 
 
 def unverified_change(culprit: Culprit, reason: str) -> Unverified:

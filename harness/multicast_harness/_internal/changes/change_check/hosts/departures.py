@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.changes.change_check.site import Deployment
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
 from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, is_in_subnet, uplink
 from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
@@ -13,6 +12,7 @@ from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.ingest.site_network.inactive_interfaces import kept_down
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..site import Deployment
 
 _STARTS = re.compile(r"(?:auto|allow-\w+) +(?P<names>.+)")
 

@@ -11,15 +11,6 @@ from pathlib import PurePath
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.hosts.corosync_ports import non_member_traffic
-from multicast_harness._internal.changes.change_check.line_diff import CLUSTER_ONLY, Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.switches.service_ports import (
-    CLIENT_PORTS,
-    CLUSTER_TCP_PORTS,
-    CLUSTER_UDP_PORTS,
-)
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE, listing_of
 from multicast_harness._internal.ingest.draft.progress import quote
@@ -48,6 +39,11 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Table
+from ..blame import Culprit
+from ..line_diff import CLUSTER_ONLY, Unverified
+from ..losses import ConnectivityLoss
+from ..switches.service_ports import CLIENT_PORTS, CLUSTER_TCP_PORTS, CLUSTER_UDP_PORTS
+from .corosync_ports import non_member_traffic
 
 _Finding = ConnectivityLoss | Unverified | Assumption
 _LineKey = tuple[Hashable, str, str]

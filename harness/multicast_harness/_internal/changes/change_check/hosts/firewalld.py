@@ -4,11 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.changes.change_check.hosts.compiled_firewalls import changed_rules
-from multicast_harness._internal.changes.change_check.hosts.interfaces import formerly_unused, predecessors
-from multicast_harness._internal.changes.change_check.hosts.proxmox_inputs import Finding, changed_problems
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
 from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
 from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
@@ -18,6 +13,11 @@ from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import FirewalldFolder, firewalld_guess
 from multicast_harness._internal.ingest.site_network.hosts import Host
+from ..line_diff import SettingChange, Unverified
+from ..pairing import DevicePair
+from .compiled_firewalls import changed_rules
+from .interfaces import formerly_unused, predecessors
+from .proxmox_inputs import Finding, changed_problems
 
 _ONE_SIDED = "only one version has files of firewalld for this host, so the other version's rules are unknown"
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_keys import file_key
@@ -17,6 +16,7 @@ from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.site.cluster import ClusterNode
 from multicast_harness._internal.site.host_files import HOSTS_FILE, HostsEntry, effective_entries
 from multicast_harness._internal.site.names import match_device_name
+from ..line_diff import Unverified
 
 _ONE_SIDED = "only one version has the /etc/hosts of this host; add the file to the other version"
 

@@ -12,19 +12,6 @@ from pathlib import PurePath
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.hosts.compiled_firewalls import (
-    changed_rules,
-    responsible_line,
-    unverified_change,
-)
-from multicast_harness._internal.changes.change_check.hosts.proxmox_inputs import (
-    Finding,
-    changed_problems,
-    nearest_files,
-    proxmox_files,
-)
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.changes.needs.catalogue import knet_port
 from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
     TOOLS,
@@ -51,6 +38,10 @@ from multicast_harness._internal.net.protocols.firewall.pasted import iptables_r
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from ..blame import Culprit
+from ..losses import ConnectivityLoss
+from .compiled_firewalls import changed_rules, responsible_line, unverified_change
+from .proxmox_inputs import Finding, changed_problems, nearest_files, proxmox_files
 
 _CLUSTER, _HOST = "cluster.fw", "host.fw"
 _MISSING = ""

@@ -8,15 +8,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import PROXMOX_FILE
 from multicast_harness._internal.ingest.configs.linux.proxmox.files import Problem, SourceLine
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.load import Site
+from ..blame import Culprit
+from ..line_diff import Unverified
+from ..losses import ConnectivityLoss
 
 Finding = ConnectivityLoss | Unverified | Assumption
 

@@ -5,17 +5,6 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterator, Mapping
 
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.hosts.proxmox_inputs import (
-    Finding,
-    ProxmoxFile,
-    changed_problems,
-    culprit_at,
-    nearest_files,
-    proxmox_files,
-    unverified_at,
-)
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
 from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
     SdnFile,
     Section,
@@ -25,6 +14,17 @@ from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..blame import Culprit
+from ..losses import ConnectivityLoss
+from .proxmox_inputs import (
+    Finding,
+    ProxmoxFile,
+    changed_problems,
+    culprit_at,
+    nearest_files,
+    proxmox_files,
+    unverified_at,
+)
 
 _ZONES, _VNETS = "zones.cfg", "vnets.cfg"
 _LABELS = frozenset({"alias", "ipam", "dns", "dnszone", "reversedns"})

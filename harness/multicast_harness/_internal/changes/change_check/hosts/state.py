@@ -11,32 +11,6 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise
 
-from multicast_harness._internal.changes.change_check.hosts.addressing import (
-    AddressComparison,
-    covers,
-    parse_interface_address,
-    without_prefix,
-)
-from multicast_harness._internal.changes.change_check.hosts.combinations import VLAN_MTU
-from multicast_harness._internal.changes.change_check.hosts.differences import (
-    HostDifference,
-    Severity,
-    Surroundings,
-)
-from multicast_harness._internal.changes.change_check.hosts.interfaces import (
-    compared_settings,
-    guest_interfaces,
-    is_bare,
-    started_interfaces,
-    usable_addresses,
-)
-from multicast_harness._internal.changes.change_check.hosts.setting_effects import (
-    EFFECTS,
-    SWITCH_INDEPENDENT,
-    SettingEffect,
-    fail_back_members,
-)
-from multicast_harness._internal.changes.change_check.hosts.validation import new_invalid_values
 from multicast_harness._internal.changes.needs.card_names import (
     lines_naming,
     orphaned_cards,
@@ -53,6 +27,12 @@ from multicast_harness._internal.site.attachments import Attachment, FrameTracer
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.host_settings.table import FAILOVER_OPTIONS
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges
+from .addressing import AddressComparison, covers, parse_interface_address, without_prefix
+from .combinations import VLAN_MTU
+from .differences import HostDifference, Severity, Surroundings
+from .interfaces import compared_settings, guest_interfaces, is_bare, started_interfaces, usable_addresses
+from .setting_effects import EFFECTS, SWITCH_INDEPENDENT, SettingEffect, fail_back_members
+from .validation import new_invalid_values
 
 _DYNAMIC = {"dhcp": "the DHCP address", "dhcp6": "the automatic IPv6 address"}
 _MAX_MTU = 65535

@@ -8,7 +8,6 @@ from ipaddress import ip_interface
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.hosts.combinations import rejected_combinations
 from multicast_harness._internal.ingest.configs.linux.option_values import invalid_options
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -23,6 +22,7 @@ from multicast_harness._internal.site.host_settings.tool_doubts import (
 from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from .combinations import rejected_combinations
 
 _MAX_NAME_BYTES = 15
 _MIN_MTU = 68

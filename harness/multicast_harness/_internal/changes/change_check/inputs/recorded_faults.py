@@ -11,10 +11,10 @@ from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.inputs.written_fix import is_written_fix
 from multicast_harness._internal.ingest.file_parser import FileStatus
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.observed_state import DIAGNOSE_ADVICE, STATUS_ADVICE
+from .written_fix import is_written_fix
 
 
 def summarise_recorded_faults(assumptions: Sequence[Assumption], old: Site, new: Site) -> list[Assumption]:

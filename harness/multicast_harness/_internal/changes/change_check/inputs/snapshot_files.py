@@ -11,18 +11,6 @@ from pathlib import Path
 from typing import NoReturn
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionKind
-from multicast_harness._internal.changes.change_check.inputs.partial_site import complete_site
-from multicast_harness._internal.changes.change_check.inputs.written_fix import (
-    is_written_fix,
-    load_old,
-    load_written_fix,
-)
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.unevaluated import (
-    is_compared_separately,
-    is_sysctl,
-    unevaluated_settings,
-)
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.bundles import (
     InputFileError,
@@ -54,6 +42,10 @@ from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.switch_state import with_reported_mtus
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from ..line_diff import Unverified
+from ..unevaluated import is_compared_separately, is_sysctl, unevaluated_settings
+from .partial_site import complete_site
+from .written_fix import is_written_fix, load_old, load_written_fix
 
 UNNAMED_HOST = "localhost"
 _FILTERS_BRIDGED = re.compile(r"^net\.bridge\.bridge-nf-call-iptables ?= ?1", re.MULTILINE)

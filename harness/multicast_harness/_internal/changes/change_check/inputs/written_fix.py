@@ -13,12 +13,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from multicast_harness._internal.changes.change_check.inputs.fix_options import (
-    PROFILES,
-    combine_options,
-    options_as_data,
-    options_from_data,
-)
 from multicast_harness._internal.emit.differences import apply_commands, supports
 from multicast_harness._internal.ingest.bundles import InputFileError, Member, Snapshot
 from multicast_harness._internal.ingest.bundles.catalogue import is_debris
@@ -31,6 +25,7 @@ from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.output import MANIFEST
 from multicast_harness._internal.site.patches import apply_hunks, parse_patch
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from .fix_options import PROFILES, combine_options, options_as_data, options_from_data
 
 INDEX = "mcast-fix.json"
 PATCH, COMMANDS = ".patch", ".commands"

@@ -6,15 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import ip_network
 
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
-from multicast_harness._internal.changes.change_check.switches.service_ports import (
-    CLIENT_PORTS,
-    CLUSTER_TCP_PORTS,
-    CLUSTER_UDP_PORTS,
-)
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
 from multicast_harness._internal.site.access_lists import (
@@ -24,6 +15,11 @@ from multicast_harness._internal.site.access_lists import (
     newly_denied,
 )
 from multicast_harness._internal.site.devices import AclEntry, Port, RoutedInterface
+from ..line_diff import SettingChange
+from ..losses import ConnectivityLoss
+from .change import SwitchChange
+from .loss_findings import Finding
+from .service_ports import CLIENT_PORTS, CLUSTER_TCP_PORTS, CLUSTER_UDP_PORTS
 
 _PERMIT_ALL = AclEntry(action="permit")
 _ALL_PORTS = (0, 65535)

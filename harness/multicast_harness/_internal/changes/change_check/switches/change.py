@@ -9,17 +9,17 @@ from difflib import SequenceMatcher
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.inventory import Inventory, Usage
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
-from multicast_harness._internal.changes.change_check.switches.fabric import addresses
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from ..blame import Culprit
+from ..inventory import Inventory, Usage
+from ..line_diff import SettingChange, Unverified
+from ..pairing import DevicePair
+from .fabric import addresses
 
 Configured = Port | Vlan | RoutedInterface | Device
 """A part of the device model that records the configuration line of each of its settings."""

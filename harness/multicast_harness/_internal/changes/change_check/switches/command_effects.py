@@ -6,13 +6,13 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange, is_setting
-from multicast_harness._internal.changes.change_check.switches.idle_subjects import idle_subjects
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
 from multicast_harness._internal.emit.effects import EffectTable
 from multicast_harness._internal.emit.model import Effect, Scope
 from multicast_harness._internal.ingest.configs.base.classify import rule_for
+from ..line_diff import SettingChange, Unverified
+from .change import SwitchChange, is_setting
+from .idle_subjects import idle_subjects
+from .loss_findings import Finding
 
 _UNKNOWN = "it is not known whether changing this setting interrupts traffic"
 

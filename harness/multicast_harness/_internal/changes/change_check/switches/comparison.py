@@ -9,41 +9,30 @@ from functools import cached_property
 from ipaddress import IPv4Network
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.inventory import Inventory
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
-from multicast_harness._internal.changes.change_check.site import Deployment
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.command_effects import effect_findings
-from multicast_harness._internal.changes.change_check.switches.fabric import End, addresses
-from multicast_harness._internal.changes.change_check.switches.link_aggregation import LagChanges
-from multicast_harness._internal.changes.change_check.switches.login_filters import login_findings
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding, loss_findings
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import multicast_findings
-from multicast_harness._internal.changes.change_check.switches.port_delays import delay_findings
-from multicast_harness._internal.changes.change_check.switches.port_settings import (
-    port_findings,
-    spare_port_assumptions,
-)
-from multicast_harness._internal.changes.change_check.switches.reachability import Reachability, Removal
-from multicast_harness._internal.changes.change_check.switches.routed_interfaces import (
-    is_shared_address,
-    routed_findings,
-)
-from multicast_harness._internal.changes.change_check.switches.routeros_filters import (
-    routeros_firewall_findings,
-)
-from multicast_harness._internal.changes.change_check.switches.routes import underlay_networks
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import (
-    WHOLE_SWITCH,
-    silent_scopes,
-)
-from multicast_harness._internal.changes.change_check.switches.unstored_settings import UnstoredSettings
-from multicast_harness._internal.changes.change_check.switches.vpc_consistency import consistency_findings
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..inventory import Inventory
+from ..line_diff import Unverified
+from ..pairing import DevicePair
+from ..site import Deployment
+from .change import SwitchChange
+from .command_effects import effect_findings
+from .fabric import End, addresses
+from .link_aggregation import LagChanges
+from .login_filters import login_findings
+from .loss_findings import Finding, loss_findings
+from .multicast_settings import multicast_findings
+from .port_delays import delay_findings
+from .port_settings import port_findings, spare_port_assumptions
+from .reachability import Reachability, Removal
+from .routed_interfaces import is_shared_address, routed_findings
+from .routeros_filters import routeros_firewall_findings
+from .routes import underlay_networks
+from .spanning_tree import WHOLE_SWITCH, silent_scopes
+from .unstored_settings import UnstoredSettings
+from .vpc_consistency import consistency_findings
 
 
 class SwitchComparison:

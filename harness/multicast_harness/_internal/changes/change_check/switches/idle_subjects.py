@@ -5,11 +5,11 @@ The results are subjects, which are the names under which ``LineCoverage`` recor
 
 from __future__ import annotations
 
-from multicast_harness._internal.changes.change_check.inventory import monitors_mlag_peer
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import is_enabled
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.names import is_management_port
+from ..inventory import monitors_mlag_peer
+from .change import SwitchChange
+from .fabric import is_enabled
 
 
 def disabled_subjects(switch: SwitchChange) -> set[str]:

@@ -7,16 +7,16 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.changes.change_check.host_ports import HostPorts
-from multicast_harness._internal.changes.change_check.inventory import Inventory
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss, MlagMismatch
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import JUMBO, End, is_enabled
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import statements
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans
+from ..host_ports import HostPorts
+from ..inventory import Inventory
+from ..line_diff import SettingChange, Unverified
+from ..losses import ConnectivityLoss, MlagMismatch
+from .change import SwitchChange
+from .fabric import JUMBO, End, is_enabled
+from .spanning_tree import statements
 
 _MIN_LINKS = re.compile(
     r"(?:min(?:imum)?[ -](?:links?|bundle|active\S*)|least active-linknumber|selected-port minimum)[ =](\d+)"

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.changes.change_check.line_diff import Unverified, ignored_lines
-from multicast_harness._internal.changes.change_check.pairing import DevicePair
 from multicast_harness._internal.ingest.configs.base.classify import defined_names, login_filter, rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
@@ -23,6 +21,8 @@ from multicast_harness._internal.ingest.configs.base.logins import (
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
+from ..line_diff import Unverified, ignored_lines
+from ..pairing import DevicePair
 
 _REASON = "this access list restricts logins to the switch, so administrators may be locked out"
 _SETTING_REASON = "this setting controls logins to the switch, so administrators may be locked out"

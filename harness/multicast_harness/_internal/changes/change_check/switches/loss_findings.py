@@ -7,18 +7,6 @@ from dataclasses import asdict
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.blame import Culprit
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss, PossibleLoss
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import is_enabled
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import has_same_multicast
-from multicast_harness._internal.changes.change_check.switches.reachability import (
-    Endpoint,
-    Removal,
-    RemovalOutcome,
-)
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import statements
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.secrets import redact
@@ -27,6 +15,14 @@ from multicast_harness._internal.site.port_index import member_vlans, untagged_v
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from ..blame import Culprit
+from ..line_diff import SettingChange, Unverified
+from ..losses import ConnectivityLoss, PossibleLoss
+from .change import SwitchChange
+from .fabric import is_enabled
+from .multicast_settings import has_same_multicast
+from .reachability import Endpoint, Removal, RemovalOutcome
+from .spanning_tree import statements
 
 Finding = ConnectivityLoss | Unverified | Assumption
 _VLAN_KEYS = ("mode", "vlan", "native", "vlans")

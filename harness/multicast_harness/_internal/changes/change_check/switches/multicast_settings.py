@@ -8,12 +8,12 @@ from dataclasses import fields, replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange, Unverified
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.unmodelled import CONSUMED, UNMODELLED
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.site.devices import Device, Feature, Groups, State, vlan_subject
+from ..line_diff import SettingChange, Unverified
+from .change import SwitchChange
 
 _SYNTAX = re.compile(
     r"(?:no |undo )?(?:ip |ipv6 |set |protocols )?(?:igmp|mld|pim|multicast|l2-multicast|unknown-multicast)"

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.pairing import DevicePair, Pairing
-from multicast_harness._internal.changes.change_check.switches.change import is_setting
-from multicast_harness._internal.changes.change_check.switches.multicast_settings import is_multicast_change
 from multicast_harness._internal.ingest.configs.read import Configuration, read
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.switchports import switchports
+from ..pairing import DevicePair, Pairing
+from .change import is_setting
+from .multicast_settings import is_multicast_change
 
 _REMEDY = "include the header or version line that the switch prints with its configuration"
 

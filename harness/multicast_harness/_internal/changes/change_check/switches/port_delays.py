@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import is_enabled
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
 from multicast_harness._internal.ingest.draft.switches.spanning_tree import blocking_time_s
 from multicast_harness._internal.scenario.sections.switch_tree import MIGRATE_TIME_S
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_trees import PortTree, port_tree
+from ..line_diff import SettingChange
+from .change import SwitchChange
+from .fabric import is_enabled
+from .loss_findings import Finding
 
 _ROUTEROS_PROPERTIES = frozenset({"protocol-mode", "forward-delay", "max-message-age", "edge"})
 _NOT_SIMULATED = "this spanning tree setting is not simulated, because it delays no port by more than 3 s"

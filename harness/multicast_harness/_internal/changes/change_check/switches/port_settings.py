@@ -11,20 +11,20 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.inventory import Usage, names_any
-from multicast_harness._internal.changes.change_check.line_diff import CLUSTER_ONLY, SettingChange
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.switches.access_lists import stricter_lists
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import JUMBO, is_enabled
-from multicast_harness._internal.changes.change_check.switches.link_aggregation import LagChanges
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import runs_spanning_tree
 from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT, UNMODELLED
 from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
 from multicast_harness._internal.site.port_flags import PORT_FLAGS
 from multicast_harness._internal.site.port_index import member_vlans
+from ..inventory import Usage, names_any
+from ..line_diff import CLUSTER_ONLY, SettingChange
+from ..losses import ConnectivityLoss
+from .access_lists import stricter_lists
+from .change import SwitchChange
+from .fabric import JUMBO, is_enabled
+from .link_aggregation import LagChanges
+from .loss_findings import Finding
+from .spanning_tree import runs_spanning_tree
 
 _MAY_START_DOWN = frozenset({"cisco-nxos", "aos-cx", "netiron", "dell-os9"})
 _MODES = {"switchport mode access": "access", "switchport mode trunk": "trunk", "no switchport": "routed"}

@@ -13,24 +13,14 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
 
-from multicast_harness._internal.changes.change_check.inventory import Inventory, Usage
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import (
-    JUMBO,
-    AttachedPort,
-    End,
-    Fabric,
-    Tag,
-    is_enabled,
-)
-from multicast_harness._internal.changes.change_check.switches.link_aggregation import (
-    VPC_PLATFORM,
-    LagChanges,
-)
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
 from multicast_harness._internal.site.link_rules import Segment, segment_of
 from multicast_harness._internal.site.port_index import member_vlans, switched_vlan, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..inventory import Inventory, Usage
+from .change import SwitchChange
+from .fabric import JUMBO, AttachedPort, End, Fabric, Tag, is_enabled
+from .link_aggregation import VPC_PLATFORM, LagChanges
 
 _Domain = frozenset[Segment]
 

@@ -6,16 +6,11 @@ import re
 from collections.abc import Callable, Collection
 from ipaddress import IPv4Network
 
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
-from multicast_harness._internal.changes.change_check.switches.routes import (
-    Destination,
-    StaticRoutes,
-    destination_of,
-    preferred_next_hops,
-)
+from ..line_diff import SettingChange
+from ..losses import ConnectivityLoss
+from .change import SwitchChange
+from .loss_findings import Finding
+from .routes import Destination, StaticRoutes, destination_of, preferred_next_hops
 
 _DISCARD = re.compile(r"(?<!\S)(?:null ?0?|nullroute|blackhole|discard|reject)(?!\S)", re.I)
 

@@ -11,27 +11,17 @@ from collections.abc import Collection, Iterator
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, ip_interface
 from itertools import product
 
-from multicast_harness._internal.changes.change_check.inventory import monitors_mlag_peer
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.switches.access_lists import stricter_lists
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import (
-    JUMBO,
-    is_enabled,
-)
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding, address_cause
-from multicast_harness._internal.changes.change_check.switches.port_settings import (
-    lost_enabling,
-)
-from multicast_harness._internal.changes.change_check.switches.routes import (
-    StaticRoutes,
-    compares_mtus,
-    names_tunnel_source,
-    tunnel_sources,
-)
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.site.port_index import switched_vlan
+from ..inventory import monitors_mlag_peer
+from ..losses import ConnectivityLoss
+from .access_lists import stricter_lists
+from .change import SwitchChange
+from .fabric import JUMBO, is_enabled
+from .loss_findings import Finding, address_cause
+from .port_settings import lost_enabling
+from .routes import StaticRoutes, compares_mtus, names_tunnel_source, tunnel_sources
 
 _UNATTACHED = re.compile(r"(?:irb|vlan)\.\d")
 """Matches the name of a Junos VLAN interface, which carries no traffic unless a VLAN refers to it."""

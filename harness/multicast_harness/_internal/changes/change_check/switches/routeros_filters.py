@@ -5,11 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.losses import ConnectivityLoss
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
-from multicast_harness._internal.changes.change_check.switches.routeros_items import list_users
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.routeros_firewall import (
@@ -38,6 +33,11 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
 )
 from multicast_harness._internal.net.protocols.firewall.set_matching import Matcher
 from multicast_harness._internal.site.devices import Device
+from ..line_diff import SettingChange
+from ..losses import ConnectivityLoss
+from .change import SwitchChange
+from .loss_findings import Finding
+from .routeros_items import list_users
 
 _TO_DEVICE = NameCondition(field=Field.OUT_INTERFACE, names=("",))
 _LOGIN_PORTS = exactly(Field.DESTINATION_PORT, 21, 22, 23, 80, 161, 443, 8291, 8728, 8729)

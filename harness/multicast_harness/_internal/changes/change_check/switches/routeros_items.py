@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Hashable, Iterator, Sequence
 
-from multicast_harness._internal.changes.change_check.line_diff import ConfigSetting, SettingChange
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import statements
 from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
 from multicast_harness._internal.ingest.configs.read import Configuration
+from ..line_diff import ConfigSetting, SettingChange
+from .spanning_tree import statements
 
 _IDENTITY = re.compile(r"(?<!\S)(?:(?:default-)?name|default|public-key)=\S+|^address=\S+")
 """Matches the property that identifies an item, such as an interface, a VPN peer or a DHCP network."""

@@ -8,11 +8,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import statements
 from multicast_harness._internal.ingest.configs.base.classify import rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
 from multicast_harness._internal.ingest.configs.read import Configuration
+from .spanning_tree import statements
 
 _SCRIPT_MENU = "/system script"
 _CODE_PROPERTY = {_SCRIPT_MENU: "source", "/system scheduler": "on-event"}

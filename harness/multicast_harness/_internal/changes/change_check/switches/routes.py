@@ -9,7 +9,6 @@ from functools import cached_property
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import statements
 from multicast_harness._internal.ingest.configs.base.classify import is_negated, peer_addresses
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -17,6 +16,7 @@ from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
 from multicast_harness._internal.site.access_lists import MULTICAST
 from multicast_harness._internal.site.devices import RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
+from .spanning_tree import statements
 
 _ADDRESS = r"\d+\.\d+\.\d+\.\d+"
 _ROUTE = re.compile(

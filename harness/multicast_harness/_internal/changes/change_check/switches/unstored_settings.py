@@ -8,31 +8,6 @@ from functools import cached_property
 from ipaddress import IPv4Network
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.idle_subjects import (
-    disabled_subjects,
-    idle_subjects,
-)
-from multicast_harness._internal.changes.change_check.switches.loss_findings import Finding
-from multicast_harness._internal.changes.change_check.switches.route_changes import RouteChanges
-from multicast_harness._internal.changes.change_check.switches.routeros_filters import is_filter_rule
-from multicast_harness._internal.changes.change_check.switches.routeros_items import (
-    is_firewall_rule,
-    list_name,
-    list_users,
-    without_kept_properties,
-)
-from multicast_harness._internal.changes.change_check.switches.routeros_scripts import RouterOsScripts
-from multicast_harness._internal.changes.change_check.switches.routes import (
-    destination_of,
-)
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import (
-    WHOLE_SWITCH,
-    ports_of,
-    scopes,
-    statements,
-)
 from multicast_harness._internal.ingest.configs.base.classify import (
     breaks_any,
     defined_names,
@@ -49,6 +24,16 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
 )
 from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from ..line_diff import SettingChange
+from .change import SwitchChange
+from .idle_subjects import disabled_subjects, idle_subjects
+from .loss_findings import Finding
+from .route_changes import RouteChanges
+from .routeros_filters import is_filter_rule
+from .routeros_items import is_firewall_rule, list_name, list_users, without_kept_properties
+from .routeros_scripts import RouterOsScripts
+from .routes import destination_of
+from .spanning_tree import WHOLE_SWITCH, ports_of, scopes, statements
 
 _HARMFUL_IF_CHANGED = frozenset({Effect.INTERRUPTS, Effect.ROUTES})
 _HARMFUL_IF_ADDED = _HARMFUL_IF_CHANGED | {Effect.RESTRICTS, Effect.LIMITS, Effect.FILTERS_BPDUS}

@@ -11,16 +11,6 @@ from dataclasses import replace
 from functools import lru_cache
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.switches.change import SwitchChange
-from multicast_harness._internal.changes.change_check.switches.fabric import is_enabled
-from multicast_harness._internal.changes.change_check.switches.link_aggregation import VPC_PLATFORM
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import (
-    WHOLE_SWITCH,
-    root_guarded_ports,
-    scopes,
-    statements,
-)
 from multicast_harness._internal.changes.needs.state import ByIdentity
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -29,6 +19,11 @@ from multicast_harness._internal.site.port_index import untagged_vlan
 from multicast_harness._internal.site.port_trees import port_tree, switch_protocol
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.tree_settings import Edge
+from ..line_diff import Unverified
+from .change import SwitchChange
+from .fabric import is_enabled
+from .link_aggregation import VPC_PLATFORM
+from .spanning_tree import WHOLE_SWITCH, root_guarded_ports, scopes, statements
 
 Parameters = Mapping[str, object]
 """The value of each consistency parameter, by a title that messages use."""

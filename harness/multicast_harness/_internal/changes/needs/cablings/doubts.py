@@ -7,25 +7,21 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings.open_links import End
-from multicast_harness._internal.changes.needs.cablings.port_history import PortHistory
-from multicast_harness._internal.changes.needs.cablings.search import (
-    UNMANAGED,
-    Alternative,
-    Cablings,
-)
-from multicast_harness._internal.changes.needs.cablings.snooping import question_about_snooping
-from multicast_harness._internal.changes.needs.cablings.stated_multicast import vlans_to_flood
-from multicast_harness._internal.changes.needs.crossings import NewCrossing, ProvenPaths, TrafficAspect
-from multicast_harness._internal.changes.needs.hops import HostHop
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import ActivePort
 from multicast_harness._internal.ingest.draft.neighbours.netbox import format_cables
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card, SwitchLink
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.text import join_names
+from ..assessment import Assessment
+from ..crossings import NewCrossing, ProvenPaths, TrafficAspect
+from ..hops import HostHop
+from ..state import SiteState
+from ..switching import ActivePort
+from .open_links import End
+from .port_history import PortHistory
+from .search import UNMANAGED, Alternative, Cablings
+from .snooping import question_about_snooping
+from .stated_multicast import vlans_to_flood
 
 MAX_ALTERNATIVES = 48
 """The limit on the cablings that are evaluated for one change or procedure."""

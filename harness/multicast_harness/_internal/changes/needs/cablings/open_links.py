@@ -7,8 +7,6 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from multicast_harness._internal.changes.needs.catalogue import list_needs
-from multicast_harness._internal.changes.needs.versions import Versions
 from multicast_harness._internal.ingest.draft.vlan import vlan_by_address
 from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, Uplink
 from multicast_harness._internal.ingest.site_network.wiring import (
@@ -22,6 +20,8 @@ from multicast_harness._internal.site.descriptions import Certainty
 from multicast_harness._internal.site.devices import STANDARD_MTU, Port
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..catalogue import list_needs
+from ..versions import Versions
 
 End = tuple[str, str]
 """A switch and one of its physical ports."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cached_property
 
-from multicast_harness._internal.changes.needs.cablings.open_links import FreePort, OpenLink
-from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from ..state import SiteState
+from .open_links import FreePort, OpenLink
 
 
 class PortHistory:

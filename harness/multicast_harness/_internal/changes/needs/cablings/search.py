@@ -11,18 +11,6 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.cablings.open_links import End, FreePort, OpenLink, OpenLinks
-from multicast_harness._internal.changes.needs.cablings.port_history import PortHistory
-from multicast_harness._internal.changes.needs.cablings.snooping import default_selected_by_evidence
-from multicast_harness._internal.changes.needs.cablings.stated_multicast import with_stated_multicast
-from multicast_harness._internal.changes.needs.flows import NamedFlow
-from multicast_harness._internal.changes.needs.start_comparison import (
-    agrees_with_evidence,
-    observed_pattern,
-)
-from multicast_harness._internal.changes.needs.state import RolloutSetting, SiteState
-from multicast_harness._internal.changes.needs.versions import Versions, resolve_versions
 from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.wiring import (
@@ -34,6 +22,15 @@ from multicast_harness._internal.ingest.site_network.wiring import (
 )
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans
+from ..assessment import Assessment
+from ..flows import NamedFlow
+from ..start_comparison import agrees_with_evidence, observed_pattern
+from ..state import RolloutSetting, SiteState
+from ..versions import Versions, resolve_versions
+from .open_links import End, FreePort, OpenLink, OpenLinks
+from .port_history import PortHistory
+from .snooping import default_selected_by_evidence
+from .stated_multicast import with_stated_multicast
 
 UNMANAGED = "unmanaged"
 """In a cabling file, this word in the name of a switch states that the switch forwards every frame."""

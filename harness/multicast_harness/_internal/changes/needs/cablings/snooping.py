@@ -7,26 +7,20 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.cablings.stated_multicast import (
+from multicast_harness._internal.engine.runner.sensitivity import unknown_of
+from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
+from multicast_harness._internal.ingest.load import Site
+from ..multicast import MulticastDelivery
+from ..start_comparison import agrees_with_evidence, observed_pattern
+from ..state import SiteState
+from ..unknown_queriers import describe_unknown_querier, switch_queriers
+from .stated_multicast import (
     lost_connections,
     multicast_connections,
     multicast_members,
     untested_condition,
     vlans_to_flood,
 )
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.changes.needs.start_comparison import (
-    agrees_with_evidence,
-    observed_pattern,
-)
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.unknown_queriers import (
-    describe_unknown_querier,
-    switch_queriers,
-)
-from multicast_harness._internal.engine.runner.sensitivity import unknown_of
-from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
-from multicast_harness._internal.ingest.load import Site
 
 
 class SnoopingQuestion(NamedTuple):

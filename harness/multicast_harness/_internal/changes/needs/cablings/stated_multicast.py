@@ -9,14 +9,6 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import corosync_needs, multicast_group
-from multicast_harness._internal.changes.needs.delivery import Connection, Health
-from multicast_harness._internal.changes.needs.membership_filters import membership_filter
-from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.unknown_queriers import entry_vlans, querier_trunks
-from multicast_harness._internal.changes.needs.versions import Versions
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of
 from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
@@ -25,6 +17,14 @@ from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.site_options import MULTICAST_LOST
+from ..assessment import Assessment
+from ..catalogue import corosync_needs, multicast_group
+from ..delivery import Connection, Health
+from ..membership_filters import membership_filter
+from ..multicast import MulticastDelivery
+from ..state import SiteState
+from ..unknown_queriers import entry_vlans, querier_trunks
+from ..versions import Versions
 
 
 def multicast_connections(state: SiteState) -> list[Connection]:

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.catalogue import link_connections
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.host_files import HOSTS_FILE, parse_hosts
+from ..assessment import Assessment
+from ..catalogue import link_connections
+from ..delivery import Connection, ConnectionOutcome, Health
+from ..state import SiteState, link_addresses
 
 
 def own_token_outcomes(assessment: Assessment) -> Iterator[tuple[str, ConnectionOutcome]]:

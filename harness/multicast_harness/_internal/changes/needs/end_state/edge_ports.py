@@ -6,11 +6,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import ActivePort
 from multicast_harness._internal.site.descriptions import is_upstream, may_describe_other_device
 from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.port_index import carried_vlans
+from ..state import SiteState
+from ..switching import ActivePort
 
 
 class EdgePort(NamedTuple):

@@ -13,21 +13,17 @@ from functools import cached_property
 from ipaddress import IPv4Network
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.end_state.subnets import (
-    configured_hosts,
-    configured_nodes,
-    is_internal,
-)
-from multicast_harness._internal.changes.needs.switching import outer_tag
 from multicast_harness._internal.ingest.configs.linux.static_routes import allows_remote_gateway
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.site.link_rules import Segment
+from ..assessment import Assessment
+from ..delivery import ConnectionOutcome, Health
+from ..switching import outer_tag
+from .edge_ports import EdgePorts
+from .subnets import configured_hosts, configured_nodes, is_internal
 
 _DEFAULT_ROUTE = IPv4Network("0.0.0.0/0")
 _DESCRIBE_PORT = 'add "gateway" to the description of the port that leads to the gateway, in OLD and NEW'

@@ -9,16 +9,16 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult
-from multicast_harness._internal.changes.needs.cablings.snooping import question_about_flooding
-from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.site.host_settings.reloads import kept_mtus, kept_options
 from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings
 from multicast_harness._internal.site.host_settings.tools import Tool
+from ..assessment import Assessment, NeedResult
+from ..cablings.snooping import question_about_flooding
+from .results import end_state_needs
+from .subnets import configured_nodes
 
 
 def reload_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator[Assumption]:

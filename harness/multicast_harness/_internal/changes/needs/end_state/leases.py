@@ -8,13 +8,13 @@ from functools import cached_property
 from ipaddress import IPv4Interface
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
-from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes, is_internal
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import reachable_vlans
 from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
+from ..assessment import Assessment
+from ..state import SiteState
+from ..switching import reachable_vlans
+from .gateways import Gateways
+from .subnets import configured_nodes, is_internal
 
 _UNSPECIFIED = IPv4Interface("0.0.0.0/32")
 

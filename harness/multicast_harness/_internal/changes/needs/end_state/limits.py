@@ -5,18 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways, PacketSize
-from multicast_harness._internal.changes.needs.end_state.host_behaviour import tool_assumptions
-from multicast_harness._internal.changes.needs.end_state.leases import lease_limits
-from multicast_harness._internal.changes.needs.end_state.subnets import (
-    Subnets,
-    configured_hosts,
-    configured_nodes,
-)
-from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.switching import AccessList
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.host_settings.defaults import resolve_bond
@@ -27,6 +15,14 @@ from multicast_harness._internal.site.port_trees import (
     USUAL_ROOT_TIMERS,
 )
 from multicast_harness._internal.text import join_names
+from ..assessment import Assessment
+from ..delivery import Health
+from ..state import SiteState
+from ..switching import AccessList
+from .gateways import Gateways, PacketSize
+from .host_behaviour import tool_assumptions
+from .leases import lease_limits
+from .subnets import Subnets, configured_hosts, configured_nodes
 
 _Limit = tuple[AssumptionCode, str]
 

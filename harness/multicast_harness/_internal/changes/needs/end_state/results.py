@@ -6,23 +6,15 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult, Pair, severity
-from multicast_harness._internal.changes.needs.catalogue import Need
-from multicast_harness._internal.changes.needs.delivery import (
-    Connection,
-    ConnectionOutcome,
-    Health,
-    TracedRoute,
-)
-from multicast_harness._internal.changes.needs.end_state.corosync_hosts import (
-    name_outcomes,
-    own_token_outcomes,
-)
-from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
-from multicast_harness._internal.changes.needs.end_state.subnets import Subnets
-from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
 from multicast_harness._internal.net.wire.membership import Address
+from ..assessment import Assessment, NeedResult, Pair, severity
+from ..catalogue import Need
+from ..delivery import Connection, ConnectionOutcome, Health, TracedRoute
+from ..state import SiteState
+from .corosync_hosts import name_outcomes, own_token_outcomes
+from .gateways import Gateways
+from .subnets import Subnets
 
 
 @dataclass(slots=True)

@@ -11,11 +11,11 @@ from ipaddress import IPv4Network, IPv6Network
 from itertools import permutations
 from typing import NamedTuple
 
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
-from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.net.wire.membership import Address
+from ..assessment import Assessment
+from ..delivery import Connection, ConnectionOutcome, Health
+from ..state import SiteState, link_addresses
 
 
 class AddressResult(NamedTuple):

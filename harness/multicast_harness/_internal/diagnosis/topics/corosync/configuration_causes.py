@@ -5,17 +5,15 @@ from __future__ import annotations
 from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.corosync import (
-    consistency_findings as consistency,
-)
-from multicast_harness._internal.diagnosis.topics.corosync import corosync_findings as corosync
-from multicast_harness._internal.diagnosis.topics.corosync import log_findings as logs
-from multicast_harness._internal.diagnosis.topics.corosync import rejected_settings
-from multicast_harness._internal.diagnosis.topics.firewall import firewall_findings as firewalls
-from multicast_harness._internal.diagnosis.topics.hosts import address_findings as addresses
-from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
-from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
 from multicast_harness._internal.facts.event_kinds import EventKind as K
+from ..firewall import firewall_findings as firewalls
+from ..hosts import address_findings as addresses
+from ..hosts import log_host_findings as host_logs
+from ..multicast import host_findings as hosts
+from . import consistency_findings as consistency
+from . import corosync_findings as corosync
+from . import log_findings as logs
+from . import rejected_settings
 
 W = Weight
 _NO_MULTICAST = ("snooping-without-querier", "all-multicast-filtered", "switches-keep-groups-apart")

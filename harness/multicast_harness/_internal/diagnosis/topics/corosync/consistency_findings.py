@@ -15,14 +15,14 @@ from multicast_harness._internal.diagnosis.incidents.current_state import (
     is_whole_now,
     latest_status,
 )
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import find_bad_packets
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import host_states
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import latency_weight
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.event_kinds import EventKind
 from multicast_harness._internal.facts.hosts import CorosyncSettings
 from multicast_harness._internal.facts.logs import LogEvent
 from multicast_harness._internal.facts.names import join_names
+from ..hosts.host_state import host_states
+from ..hosts.quality_findings import latency_weight
+from .log_findings import find_bad_packets
 
 _SAME_RING_S = 60.0
 """The period within which two status outputs of a stable cluster are expected to show the same ring."""

@@ -9,7 +9,6 @@ from multicast_harness._internal.diagnosis.incidents.current_state import (
     SAME_STATE_S,
     latest_status,
 )
-from multicast_harness._internal.diagnosis.topics.vrrp.state import inoperable_routers
 from multicast_harness._internal.facts import (
     ClusterLink,
     ClusterSeen,
@@ -21,6 +20,7 @@ from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import CorosyncSettings, KnetLink
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.pacemaker import PacemakerView
+from ..vrrp.state import inoperable_routers
 
 _Conflicts = Iterator[tuple[Fact, str]]
 """Facts that conflict with other facts, each with a clause that describes the conflict."""

@@ -16,12 +16,6 @@ from multicast_harness._internal.diagnosis.findings import RuleFinding, make_fin
 from multicast_harness._internal.diagnosis.graded_findings import Graded, shell
 from multicast_harness._internal.diagnosis.review.health import shows_all_members
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    ClusterStatus,
-    is_stopped,
-    stopped_units,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
 from multicast_harness._internal.facts import (
     ClusterLink,
     ClusterSeen,
@@ -45,6 +39,8 @@ from multicast_harness._internal.facts.traffic import (
     NameAddress,
 )
 from multicast_harness._internal.site.corosync_keys import Trait
+from ..hosts.host_paths import ClusterStatus, is_stopped, stopped_units
+from ..hosts.host_state import HostState, host_states
 
 _VERSION = "totem.config_version"
 _CRYPTO = ("totem.crypto_cipher", "totem.crypto_hash")

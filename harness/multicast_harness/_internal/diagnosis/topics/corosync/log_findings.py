@@ -26,7 +26,6 @@ from multicast_harness._internal.diagnosis.incidents.types import (
     Timeline,
 )
 from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import ring_paths
 from multicast_harness._internal.facts import HostAddress
 from multicast_harness._internal.facts.event_kinds import (
     NO_OWN_NODE,
@@ -41,6 +40,7 @@ from multicast_harness._internal.facts.text import (
     name_nodes,
 )
 from multicast_harness._internal.facts.traffic import RunningDaemons
+from ..hosts.host_paths import ring_paths
 
 K = EventKind
 Findings = Iterator[RuleFinding | None]

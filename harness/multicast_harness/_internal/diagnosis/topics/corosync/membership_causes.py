@@ -11,18 +11,16 @@ from multicast_harness._internal.diagnosis.cause_types import (
 )
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.corosync import cluster_findings as clusters
-from multicast_harness._internal.diagnosis.topics.corosync import (
-    consistency_findings as consistency,
-)
-from multicast_harness._internal.diagnosis.topics.corosync import corosync_findings as corosync
-from multicast_harness._internal.diagnosis.topics.corosync import log_findings as logs
-from multicast_harness._internal.diagnosis.topics.corosync import planned_stops
-from multicast_harness._internal.diagnosis.topics.corosync import stall_findings as stalls
-from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
-from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
-from multicast_harness._internal.diagnosis.topics.multicast import probe_findings as probes
-from multicast_harness._internal.diagnosis.topics.pacemaker import fencing_findings
+from ..hosts import log_host_findings as host_logs
+from ..multicast import host_findings as hosts
+from ..multicast import probe_findings as probes
+from ..pacemaker import fencing_findings
+from . import cluster_findings as clusters
+from . import consistency_findings as consistency
+from . import corosync_findings as corosync
+from . import log_findings as logs
+from . import planned_stops
+from . import stall_findings as stalls
 
 W = Weight
 _UNREACHABLE = ("qdevice-no-vote", "node-absent", "node-deaf", "node-mute")

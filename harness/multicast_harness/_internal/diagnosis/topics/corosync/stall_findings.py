@@ -5,13 +5,9 @@ from __future__ import annotations
 from multicast_harness._internal.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import make_finding
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import (
-    Findings,
-    cite,
-    describe,
-)
 from multicast_harness._internal.facts.event_kinds import CPG_BLOCKED, EventKind
 from multicast_harness._internal.facts.text import name_node, name_nodes
+from .log_findings import Findings, cite, describe
 
 
 def find_stalled_procedures(case: FactIndex) -> Findings:

@@ -7,14 +7,14 @@ from functools import partial
 from multicast_harness._internal.diagnosis.cause_types import KnownCause
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import DiagnosisRule, Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.corosync import cluster_findings as clusters
-from multicast_harness._internal.diagnosis.topics.firewall import firewall_findings as firewalls
-from multicast_harness._internal.diagnosis.topics.firewall.flows import Purpose
-from multicast_harness._internal.diagnosis.topics.hosts import fragment_findings as fragments
-from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
-from multicast_harness._internal.diagnosis.topics.multicast import probe_findings as probes
-from multicast_harness._internal.diagnosis.topics.simulation import predicted
-from multicast_harness._internal.diagnosis.topics.vrrp import errors as vrrp_errors
+from ..corosync import cluster_findings as clusters
+from ..hosts import fragment_findings as fragments
+from ..multicast import host_findings as hosts
+from ..multicast import probe_findings as probes
+from ..simulation import predicted
+from ..vrrp import errors as vrrp_errors
+from . import firewall_findings as firewalls
+from .flows import Purpose
 
 W = Weight
 _RULESET = "iptables-save -c; nft list ruleset"

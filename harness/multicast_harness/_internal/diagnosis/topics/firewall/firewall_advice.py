@@ -12,17 +12,6 @@ from dataclasses import dataclass, replace
 
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding
-from multicast_harness._internal.diagnosis.topics.firewall.flows import (
-    EPHEMERAL_PORT,
-    HostFlow,
-    Purpose,
-    filtered_flows,
-    host_flows,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import (
-    Blocker,
-    host_firewalls,
-)
 from multicast_harness._internal.facts import Family, Filtered, HostFilter
 from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
 from multicast_harness._internal.facts.names import join_names
@@ -46,6 +35,8 @@ from multicast_harness._internal.site.openings import (
     ufw_commands,
     zone_move,
 )
+from .flows import EPHEMERAL_PORT, HostFlow, Purpose, filtered_flows, host_flows
+from .host_firewall import Blocker, host_firewalls
 
 _Changes = list[tuple[str, str]]
 """Commands, each with its undo command. The list is empty if the right commands are not known."""

@@ -11,17 +11,6 @@ from dataclasses import replace
 from itertools import product
 
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.firewall.flows import (
-    DEFAULT_FLOWS,
-    HostFlow,
-    cluster_interfaces,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import (
-    Drop,
-    Extent,
-    host_firewalls,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.endpoints import flow_endpoints
 from multicast_harness._internal.facts import (
     Family,
     Filtered,
@@ -34,6 +23,9 @@ from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.net.protocols.firewall.outcomes import TooManyRulesError
 from multicast_harness._internal.net.protocols.probes.program import Cast
 from multicast_harness._internal.site.flows import FlowOrigin
+from ..hosts.endpoints import flow_endpoints
+from .flows import DEFAULT_FLOWS, HostFlow, cluster_interfaces
+from .host_firewall import Drop, Extent, host_firewalls
 
 
 def make_filter(family: Family, traffic: Filtered, drops: Mapping[Origin, Drop | None]) -> HostFilter:

@@ -12,7 +12,6 @@ from multicast_harness._internal.diagnosis.cluster_location import (
     network_of,
 )
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.endpoints import Endpoint, flow_endpoints
 from multicast_harness._internal.facts import (
     ClusterLink,
     Family,
@@ -24,6 +23,7 @@ from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.traffic import COROSYNC_PORT, ConfiguredLink
 from multicast_harness._internal.net.protocols.firewall.packet import State
 from multicast_harness._internal.site.hosts import is_for_guests
+from ..hosts.endpoints import Endpoint, flow_endpoints
 
 EPHEMERAL_PORT = 49152
 _VRRP_GROUP = "224.0.0.18"

@@ -18,11 +18,6 @@ from ipaddress import (
 from itertools import product
 
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.firewall.flows import (
-    EPHEMERAL_PORT,
-    HostFlow,
-    Purpose,
-)
 from multicast_harness._internal.facts import Origin
 from multicast_harness._internal.facts.firewall import (
     FRONT_ENDS,
@@ -44,6 +39,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import FirewallRul
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.firewall import PORT_FIELDS, Table, tested_ranges
+from .flows import EPHEMERAL_PORT, HostFlow, Purpose
 
 _Network = IPv4Network | IPv6Network
 

@@ -12,22 +12,6 @@ from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnosis.graded_findings import Graded, by_health, shell
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.configured_state import missing_adapters
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    ClusterPath,
-    ClusterStatus,
-    Health,
-    Peer,
-    cluster_paths,
-    is_stopped,
-    ring_paths,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import (
-    NO_ROUTE,
-    Prefix,
-    host_states,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.identities import find_mac_owner
 from multicast_harness._internal.facts import ClusterLink, Fact, Totem
 from multicast_harness._internal.facts.hosts import (
     ConfiguredInterface,
@@ -39,6 +23,10 @@ from multicast_harness._internal.facts.hosts import (
     RoutingRule,
 )
 from multicast_harness._internal.facts.names import join_names
+from .configured_state import missing_adapters
+from .host_paths import ClusterPath, ClusterStatus, Health, Peer, cluster_paths, is_stopped, ring_paths
+from .host_state import NO_ROUTE, Prefix, host_states
+from .identities import find_mac_owner
 
 _STRICT = 1
 _MULTICAST = ip_network("224.0.0.0/4")

@@ -8,25 +8,19 @@ from multicast_harness._internal.diagnosis.cause_types import (
 )
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.corosync import (
-    consistency_findings as consistency,
-)
-from multicast_harness._internal.diagnosis.topics.corosync import log_findings as logs
-from multicast_harness._internal.diagnosis.topics.hosts import address_findings as addresses
-from multicast_harness._internal.diagnosis.topics.hosts import fragment_findings as fragments
-from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
-from multicast_harness._internal.diagnosis.topics.hosts import path_findings as paths
-from multicast_harness._internal.diagnosis.topics.hosts.configured_state import (
-    Part,
-    find_deviations,
-    find_renamed_adapters,
-)
-from multicast_harness._internal.diagnosis.topics.multicast import flow_findings as flows
-from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
-from multicast_harness._internal.diagnosis.topics.ports import port_findings as ports
-from multicast_harness._internal.diagnosis.topics.simulation import predicted, unconfirmed
-from multicast_harness._internal.diagnosis.topics.vrrp import router_findings as routers
 from multicast_harness._internal.facts.event_kinds import EventKind as K
+from ..corosync import consistency_findings as consistency
+from ..corosync import log_findings as logs
+from ..multicast import flow_findings as flows
+from ..multicast import host_findings as hosts
+from ..ports import port_findings as ports
+from ..simulation import predicted, unconfirmed
+from ..vrrp import router_findings as routers
+from . import address_findings as addresses
+from . import fragment_findings as fragments
+from . import log_host_findings as host_logs
+from . import path_findings as paths
+from .configured_state import Part, find_deviations, find_renamed_adapters
 
 W = Weight
 _NO_MULTICAST = ("snooping-without-querier", "all-multicast-filtered", "switches-keep-groups-apart")

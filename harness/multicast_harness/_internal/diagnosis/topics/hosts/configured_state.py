@@ -13,16 +13,13 @@ from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnosis.graded_findings import Check, Graded, by_health, shell
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import cluster_paths
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
-from multicast_harness._internal.diagnosis.topics.hosts.identities import (
-    renamed_adapters,
-    unused_adapters,
-)
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.hosts import ConfiguredInterface, Interface
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from .host_paths import cluster_paths
+from .host_state import HostState, host_states
+from .identities import renamed_adapters, unused_adapters
 
 
 class Part(Enum):

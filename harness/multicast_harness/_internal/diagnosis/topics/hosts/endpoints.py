@@ -9,7 +9,6 @@ from ipaddress import ip_address, ip_network
 
 from multicast_harness._internal.diagnosis.cluster_location import network_of
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
 from multicast_harness._internal.facts import HostAddress
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.firewall import FirewallRules
@@ -21,6 +20,7 @@ from multicast_harness._internal.facts.flows import (
 from multicast_harness._internal.facts.host_multicast import GroupCaptured
 from multicast_harness._internal.facts.hosts import RouteTable, UdpSocket
 from multicast_harness._internal.site.flows import Flow, FlowOrigin
+from .host_state import HostState, host_states
 
 _HOST_FACTS = (
     FirewallRules,

@@ -12,13 +12,11 @@ from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnosis.graded_findings import Graded, shell
 from multicast_harness._internal.diagnosis.rule_types import Find, Weight
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import has_known_path
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import (
-    host_states,
-)
 from multicast_harness._internal.facts import HostAddress, HostFilter
 from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.facts.hosts import RouteLookup
+from .host_paths import has_known_path
+from .host_state import host_states
 
 _OVERLAY = re.compile(r"tailscale|wg|zt|tun|nebula|wt\d|ppp|vti|ipsec")
 """Matches the usual names of VPN and overlay interfaces."""

@@ -10,11 +10,6 @@ from ipaddress import ip_interface
 from multicast_harness._internal.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnosis.cluster_location import Address
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import (
-    HostState,
-    Prefix,
-    host_states,
-)
 from multicast_harness._internal.facts import ClusterLink, ClusterSeen, HostAddress
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.hosts import (
@@ -26,6 +21,7 @@ from multicast_harness._internal.facts.hosts import (
     UdpSocket,
 )
 from multicast_harness._internal.facts.traffic import ConfiguredNode
+from .host_state import HostState, Prefix, host_states
 
 
 class Health(Enum):

@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from ipaddress import ip_interface
 
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.hosts import (
     AdapterNamed,
@@ -19,6 +18,7 @@ from multicast_harness._internal.facts.hosts import (
     Neighbour,
 )
 from multicast_harness._internal.site.hosts import is_for_guests
+from .host_state import HostState, host_states
 
 _LOCATION = re.compile(r"(?P<location>en(?:P\d+)?(?:o\d+|(?:p\d+)?s\d+(?:f[1-9]\d*)?))(?:f0)?(?:np\d+)?")
 """Matches a name that encodes the firmware index, the slot or the PCI address of an adapter.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.topics.firewall.flows import cluster_interfaces
 from multicast_harness._internal.facts import HostAddress, InterfaceMtu, TotemSettings
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.site.infiniband import (
@@ -13,6 +12,7 @@ from multicast_harness._internal.site.infiniband import (
     USUAL_MULTICAST_MTU,
     looks_like_infiniband,
 )
+from ..firewall.flows import cluster_interfaces
 
 
 def find_oversized_multicast(case: FactIndex) -> RuleFinding | None:

@@ -18,13 +18,9 @@ from multicast_harness._internal.diagnosis.incidents.current_state import (
     collection_time,
     is_stalled_now,
 )
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import host_states
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import (
-    lost_pongs,
-    numeric_setting,
-    token_timeout_s,
-)
 from multicast_harness._internal.facts.hosts import KnetLink
+from .host_state import host_states
+from .quality_findings import lost_pongs, numeric_setting, token_timeout_s
 
 _IN_FLIGHT = 2
 """The difference between two counters that packets in flight and the order of start-up can cause."""

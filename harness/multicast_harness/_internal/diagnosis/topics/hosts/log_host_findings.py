@@ -16,17 +16,6 @@ from multicast_harness._internal.diagnosis.incidents.current_state import (
 from multicast_harness._internal.diagnosis.incidents.scope import is_deliberate_fencing
 from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
 from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import (
-    Findings,
-    cite,
-    describe,
-    events_of,
-    existing_processes,
-    when,
-    with_name_advice,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import stopped_hosts
-from multicast_harness._internal.diagnosis.topics.vrrp.outages import notable_failures
 from multicast_harness._internal.facts import ClusterSeen
 from multicast_harness._internal.facts.event_kinds import (
     HOST_EVENTS,
@@ -41,6 +30,17 @@ from multicast_harness._internal.facts.logs import (
 )
 from multicast_harness._internal.facts.text import name_node, name_nodes
 from multicast_harness._internal.facts.traffic import NameAddress
+from ..corosync.log_findings import (
+    Findings,
+    cite,
+    describe,
+    events_of,
+    existing_processes,
+    when,
+    with_name_advice,
+)
+from ..vrrp.outages import notable_failures
+from .host_paths import stopped_hosts
 
 K = EventKind
 _RESUME = {

@@ -11,13 +11,6 @@ from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnosis.graded_findings import Graded, by_health, shell
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    ClusterPath,
-    Health,
-    cluster_paths,
-    ring_paths,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.hosts import (
     Bond,
@@ -26,6 +19,8 @@ from multicast_harness._internal.facts.hosts import (
     LinkMode,
 )
 from multicast_harness._internal.facts.names import join_names
+from .host_paths import ClusterPath, Health, cluster_paths, ring_paths
+from .host_state import HostState, host_states
 
 
 def find_interfaces_down(case: FactIndex) -> Iterator[Graded]:

@@ -10,23 +10,19 @@ from multicast_harness._internal.diagnosis.cause_types import (
 )
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.corosync import cluster_findings as clusters
-from multicast_harness._internal.diagnosis.topics.corosync import (
-    consistency_findings as consistency,
-)
-from multicast_harness._internal.diagnosis.topics.corosync import log_findings as logs
-from multicast_harness._internal.diagnosis.topics.hosts import infiniband_findings as infiniband
-from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
-from multicast_harness._internal.diagnosis.topics.hosts import quality_findings as quality
-from multicast_harness._internal.diagnosis.topics.multicast import delivery_findings as delivery
-from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
-from multicast_harness._internal.diagnosis.topics.multicast import probe_findings as probes
-from multicast_harness._internal.diagnosis.topics.multicast import switch_findings as switches
-from multicast_harness._internal.diagnosis.topics.ports import (
-    switch_path_findings as switch_paths,
-)
-from multicast_harness._internal.diagnosis.topics.simulation import predicted
 from multicast_harness._internal.facts.event_kinds import EventKind as K
+from ..corosync import cluster_findings as clusters
+from ..corosync import consistency_findings as consistency
+from ..corosync import log_findings as logs
+from ..multicast import delivery_findings as delivery
+from ..multicast import host_findings as hosts
+from ..multicast import probe_findings as probes
+from ..multicast import switch_findings as switches
+from ..ports import switch_path_findings as switch_paths
+from ..simulation import predicted
+from . import infiniband_findings as infiniband
+from . import log_host_findings as host_logs
+from . import quality_findings as quality
 
 W = Weight
 _COINCIDES = "the message coincides with the failure"

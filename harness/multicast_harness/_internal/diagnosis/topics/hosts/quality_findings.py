@@ -15,17 +15,6 @@ from multicast_harness._internal.diagnosis.findings import RuleFinding, make_fin
 from multicast_harness._internal.diagnosis.graded_findings import Graded, shell
 from multicast_harness._internal.diagnosis.incidents.types import LinkOutage
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import (
-    cite,
-    events_of,
-    find_flapping_carriers,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    ClusterPath,
-    cluster_paths,
-    ring_paths,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState, host_states
 from multicast_harness._internal.facts import ClusterSeen, Fact, Pinged, TotemSettings
 from multicast_harness._internal.facts.event_kinds import EventKind
 from multicast_harness._internal.facts.hosts import (
@@ -44,6 +33,9 @@ from multicast_harness._internal.facts.traffic import (
     COROSYNC_PORT,
     MAX_KNET_OVERHEAD,
 )
+from ..corosync.log_findings import cite, events_of, find_flapping_carriers
+from .host_paths import ClusterPath, cluster_paths, ring_paths
+from .host_state import HostState, host_states
 
 _MIN_COUNT = 20
 _HIGH_SHARE = 0.01

@@ -27,13 +27,13 @@ from multicast_harness._internal.diagnosis.rule_types import (
     define,
     rule,
 )
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import site_of, when
 from multicast_harness._internal.facts.event_kinds import (
     DHCP_FAILED,
     NETWORKING_OFF,
 )
 from multicast_harness._internal.facts.text import format_duration, name_nodes
 from multicast_harness._internal.facts.triggers import Fit, Trigger, TriggerKind
+from ..corosync.log_findings import site_of, when
 
 _REACTIONS = (
     *("on-loopback", "address-missing", "no-route", "bond-degraded", "bridge-port-blocked"),

@@ -8,19 +8,16 @@ from multicast_harness._internal.diagnosis.cause_types import (
 )
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.corosync import cluster_findings as clusters
-from multicast_harness._internal.diagnosis.topics.corosync import corosync_findings as corosync
-from multicast_harness._internal.diagnosis.topics.corosync import log_findings as logs
-from multicast_harness._internal.diagnosis.topics.multicast import delivery_findings as delivery
-from multicast_harness._internal.diagnosis.topics.multicast import flow_findings as flows
-from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
-from multicast_harness._internal.diagnosis.topics.multicast import probe_findings as probes
-from multicast_harness._internal.diagnosis.topics.multicast import switch_findings as switches
-from multicast_harness._internal.diagnosis.topics.ports.port_findings import find_low_rate_limits
-from multicast_harness._internal.diagnosis.topics.simulation import (
-    find_injected_match,
-    predicted,
-)
+from ..corosync import cluster_findings as clusters
+from ..corosync import corosync_findings as corosync
+from ..corosync import log_findings as logs
+from ..ports.port_findings import find_low_rate_limits
+from ..simulation import find_injected_match, predicted
+from . import delivery_findings as delivery
+from . import flow_findings as flows
+from . import host_findings as hosts
+from . import probe_findings as probes
+from . import switch_findings as switches
 
 W = Weight
 _LISTEN = "mcast listen eth0 --for 130s"

@@ -10,20 +10,6 @@ from multicast_harness._internal.diagnosis.findings import (
     format_transition_time,
     make_finding,
 )
-from multicast_harness._internal.diagnosis.topics.corosync.cluster_findings import (
-    find_isolated_nodes,
-)
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import cite, events_of
-from multicast_harness._internal.diagnosis.topics.multicast.host_findings import (
-    find_corosync_retransmits,
-)
-from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import (
-    find_total_loss,
-    find_total_loss_on_all_nodes,
-)
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import (
-    find_querier_not_configured,
-)
 from multicast_harness._internal.facts import Fact, Family, GroupJoined, Pinged
 from multicast_harness._internal.facts.event_kinds import EventKind
 from multicast_harness._internal.facts.logs import LogEvent
@@ -33,6 +19,11 @@ from multicast_harness._internal.facts.patterns import (
     LossShape,
 )
 from multicast_harness._internal.facts.traffic import QueriesUnanswered
+from ..corosync.cluster_findings import find_isolated_nodes
+from ..corosync.log_findings import cite, events_of
+from .host_findings import find_corosync_retransmits
+from .probe_findings import find_total_loss, find_total_loss_on_all_nodes
+from .switch_findings import find_querier_not_configured
 
 _SLOW_FACTOR = 10
 _SLOW_MARGIN_S = 0.02

@@ -17,8 +17,6 @@ from multicast_harness._internal.diagnosis.flow_inference import (
 )
 from multicast_harness._internal.diagnosis.graded_findings import Check, Graded, shell
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import host_firewalls
-from multicast_harness._internal.diagnosis.topics.hosts.endpoints import Endpoint, flow_endpoints
 from multicast_harness._internal.facts import Fact, GroupJoined, HostAddress
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.flows import MembershipList, MulticastRoute
@@ -26,6 +24,8 @@ from multicast_harness._internal.facts.hosts import RouteLookup, UdpSocket
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.site.flows import FlowOrigin
+from ..firewall.host_firewall import host_firewalls
+from ..hosts.endpoints import Endpoint, flow_endpoints
 
 _ALL_HOSTS = {4: "224.0.0.1", 6: "ff02::1"}
 _STRICT = 1

@@ -8,22 +8,6 @@ from ipaddress import ip_address
 from multicast_harness._internal.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.topics.firewall.firewall_advice import with_advice
-from multicast_harness._internal.diagnosis.topics.firewall.firewalls import (
-    drops_cluster_traffic,
-    host_filters,
-    is_superseded,
-)
-from multicast_harness._internal.diagnosis.topics.firewall.flows import (
-    cluster_interfaces,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import has_known_path
-from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import find_total_loss
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import (
-    find_active_queriers,
-    find_local_querier_enabled,
-    find_snooping_disabled,
-)
 from multicast_harness._internal.facts import (
     ClusterLink,
     ClusterSeen,
@@ -47,6 +31,12 @@ from multicast_harness._internal.facts import (
 )
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.net.protocols.probes.program import Cast
+from ..firewall.firewall_advice import with_advice
+from ..firewall.firewalls import drops_cluster_traffic, host_filters, is_superseded
+from ..firewall.flows import cluster_interfaces
+from ..hosts.host_paths import has_known_path
+from .probe_findings import find_total_loss
+from .switch_findings import find_active_queriers, find_local_querier_enabled, find_snooping_disabled
 
 _STRICT = 1
 """The ``rp_filter`` value that selects strict reverse path filtering.

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from multicast_harness._internal.diagnosis.cause_types import KnownCause
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.corosync import cluster_findings as clusters
-from multicast_harness._internal.diagnosis.topics.multicast import delivery_findings as delivery
-from multicast_harness._internal.diagnosis.topics.multicast import host_findings as hosts
-from multicast_harness._internal.diagnosis.topics.multicast import probe_findings as probes
-from multicast_harness._internal.diagnosis.topics.multicast import switch_findings as switches
-from multicast_harness._internal.diagnosis.topics.ports import port_findings as ports
-from multicast_harness._internal.diagnosis.topics.simulation import predicted
+from ..corosync import cluster_findings as clusters
+from ..ports import port_findings as ports
+from ..simulation import predicted
+from . import delivery_findings as delivery
+from . import host_findings as hosts
+from . import probe_findings as probes
+from . import switch_findings as switches
 
 W = Weight
 _LISTEN = "mcast listen eth0 --for 130s"

@@ -8,13 +8,6 @@ from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts
 from multicast_harness._internal.diagnosis.fact_index import FactIndex, is_unspecified_address
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnosis.incidents.current_state import starved_nodes
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import (
-    cluster_paths,
-    has_known_path,
-)
-from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import (
-    is_link_local_alias,
-)
 from multicast_harness._internal.facts import (
     GroupFlooded,
     GroupReported,
@@ -27,6 +20,8 @@ from multicast_harness._internal.facts import (
     TrunkLacks,
 )
 from multicast_harness._internal.facts.names import join_names
+from ..hosts.host_paths import cluster_paths, has_known_path
+from .probe_findings import is_link_local_alias
 
 _RESPONSE_S = 10.0
 """The default maximum response time (RFC 9776 section 8.3)."""

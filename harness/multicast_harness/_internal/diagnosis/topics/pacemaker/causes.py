@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.pacemaker import fencing_findings
-from multicast_harness._internal.diagnosis.topics.pacemaker import resource_findings as resources
 from multicast_harness._internal.facts.pacemaker import PacemakerState
+from . import fencing_findings
+from . import resource_findings as resources
 
 W = Weight
 

@@ -12,13 +12,6 @@ from multicast_harness._internal.diagnosis.graded_findings import shell
 from multicast_harness._internal.diagnosis.incidents.scope import explained_fencing, race_winners
 from multicast_harness._internal.diagnosis.incidents.tracker import HOST_RESET
 from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import (
-    Findings,
-    describe,
-    events_of,
-    site_of,
-    when,
-)
 from multicast_harness._internal.facts.event_kinds import (
     FENCED_ON_REQUEST,
     FENCING_FAILED,
@@ -27,6 +20,7 @@ from multicast_harness._internal.facts.event_kinds import (
 )
 from multicast_harness._internal.facts.logs import EventKind, LogEvent
 from multicast_harness._internal.facts.text import name_node, name_nodes
+from ..corosync.log_findings import Findings, describe, events_of, site_of, when
 
 
 def find_expired_watchdogs(case: FactIndex) -> Findings:

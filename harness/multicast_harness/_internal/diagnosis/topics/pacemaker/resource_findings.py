@@ -9,8 +9,6 @@ from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnosis.incidents.current_state import latest_status
 from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import describe
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import stopped_hosts
 from multicast_harness._internal.facts.event_kinds import (
     SURVIVED_FENCING,
     EventKind,
@@ -23,6 +21,8 @@ from multicast_harness._internal.facts.pacemaker import (
     PacemakerState,
 )
 from multicast_harness._internal.facts.text import name_nodes
+from ..corosync.log_findings import describe
+from ..hosts.host_paths import stopped_hosts
 
 S = PacemakerState
 _SERVICE_EVENTS = frozenset({EventKind.SERVICE_FAILED, EventKind.SERVICE_ERROR, EventKind.WARNING})

@@ -12,19 +12,17 @@ from multicast_harness._internal.diagnosis.cause_types import (
 )
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.firewall.flows import Purpose
-from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
-from multicast_harness._internal.diagnosis.topics.hosts import path_findings as paths
-from multicast_harness._internal.diagnosis.topics.ports import counter_findings as counters
-from multicast_harness._internal.diagnosis.topics.ports import direction_findings as directions
-from multicast_harness._internal.diagnosis.topics.ports import outage_findings as outages
-from multicast_harness._internal.diagnosis.topics.ports import port_findings as ports
-from multicast_harness._internal.diagnosis.topics.ports import status_findings as statuses
-from multicast_harness._internal.diagnosis.topics.ports import (
-    switch_path_findings as switch_paths,
-)
-from multicast_harness._internal.diagnosis.topics.simulation import predicted
 from multicast_harness._internal.facts.event_kinds import EventKind as K
+from ..firewall.flows import Purpose
+from ..hosts import log_host_findings as host_logs
+from ..hosts import path_findings as paths
+from ..simulation import predicted
+from . import counter_findings as counters
+from . import direction_findings as directions
+from . import outage_findings as outages
+from . import port_findings as ports
+from . import status_findings as statuses
+from . import switch_path_findings as switch_paths
 
 W = Weight
 _NO_MULTICAST = ("snooping-without-querier", "all-multicast-filtered", "switches-keep-groups-apart")

@@ -18,11 +18,11 @@ from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
 )
 from multicast_harness._internal.diagnosis.incidents.triggers import find_triggers
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import counter_weight
-from multicast_harness._internal.diagnosis.topics.ports.status_findings import has_carrier
 from multicast_harness._internal.facts.event_kinds import EventKind
 from multicast_harness._internal.facts.switch_state import PortCounters
 from multicast_harness._internal.facts.triggers import Fit, TriggerKind
+from ..hosts.quality_findings import counter_weight
+from .status_findings import has_carrier
 
 _Reading = Callable[[PortCounters], tuple[int | None, int | None]]
 """Returns the number of lost frames and the number of good frames in one direction."""

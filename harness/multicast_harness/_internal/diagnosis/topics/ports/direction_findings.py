@@ -10,14 +10,10 @@ from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnosis.graded_findings import shell
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import ring_paths
-from multicast_harness._internal.diagnosis.topics.hosts.link_directions import (
-    Delivery,
-    Direction,
-    link_directions,
-)
 from multicast_harness._internal.facts.hosts import KnetLink
 from multicast_harness._internal.facts.names import join_names
+from ..hosts.host_paths import ring_paths
+from ..hosts.link_directions import Delivery, Direction, link_directions
 
 
 def find_one_way_loss(case: FactIndex) -> Iterator[RuleFinding]:

@@ -14,12 +14,6 @@ from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
 )
 from multicast_harness._internal.diagnosis.incidents.switch_triggers import switch_views
 from multicast_harness._internal.diagnosis.incidents.types import Incident
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import counter_weight
-from multicast_harness._internal.diagnosis.topics.ports.status_findings import (
-    FailedPort,
-    failed_ports,
-    has_carrier,
-)
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.switch_state import (
@@ -27,6 +21,8 @@ from multicast_harness._internal.facts.switch_state import (
     SwitchEvent,
     SwitchEventKind,
 )
+from ..hosts.quality_findings import counter_weight
+from .status_findings import FailedPort, failed_ports, has_carrier
 
 _UNRELATED = "switch events and counters that fit no failure of the cluster, or concern other ports"
 

@@ -37,7 +37,6 @@ from multicast_harness._internal.diagnosis.incidents.switch_triggers import (
 )
 from multicast_harness._internal.diagnosis.incidents.types import Incident
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.event_kinds import EventKind
 from multicast_harness._internal.facts.names import join_names
@@ -45,6 +44,7 @@ from multicast_harness._internal.facts.switch_state import PortState, SwitchEven
 from multicast_harness._internal.facts.text import format_duration
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_trees import port_tree
+from ..hosts import log_host_findings as host_logs
 
 K = EventKind
 _FENCING = frozenset({K.FENCING, K.WATCHDOG_EXPIRED})

@@ -13,13 +13,6 @@ from multicast_harness._internal.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnosis.cluster_ports import ClusterPorts, may_carry
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import (
-    find_vlan_missing_from_trunk,
-)
-from multicast_harness._internal.diagnosis.topics.ports.restrictions import (
-    port_problems,
-    vlan_list,
-)
 from multicast_harness._internal.facts import (
     Family,
     PortProblem,
@@ -38,6 +31,8 @@ from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.link_rules import VlanMembership, is_lacp_mismatch, is_native_mismatch
 from multicast_harness._internal.site.names import match_port_name
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan, vlan_set
+from ..multicast.switch_findings import find_vlan_missing_from_trunk
+from .restrictions import port_problems, vlan_list
 
 _DERIVED_GROUPS = "239.192.0.0/16"
 """The address range from which corosync derives its multicast group if no group is configured."""

@@ -19,7 +19,6 @@ from multicast_harness._internal.diagnosis.incidents.switch_evidence import (
 )
 from multicast_harness._internal.diagnosis.incidents.switch_triggers import switch_views
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.hosts.host_paths import Health
 from multicast_harness._internal.facts.disable_reasons import DISABLE_REASONS
 from multicast_harness._internal.facts.switch_state import (
     PortState,
@@ -27,6 +26,7 @@ from multicast_harness._internal.facts.switch_state import (
     SwitchEvent,
     SwitchEventKind,
 )
+from ..hosts.host_paths import Health
 
 Report = PortStatus | SwitchEvent
 

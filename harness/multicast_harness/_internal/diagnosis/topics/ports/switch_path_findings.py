@@ -17,19 +17,15 @@ from multicast_harness._internal.diagnosis.cluster_ports import (
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnosis.rule_types import Find
-from multicast_harness._internal.diagnosis.topics.firewall.flows import (
-    HostFlow,
-    Purpose,
-    host_flows,
-)
-from multicast_harness._internal.diagnosis.topics.hosts.quality_findings import netmtu
-from multicast_harness._internal.diagnosis.topics.ports.port_findings import membership
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
 from multicast_harness._internal.site.access_lists import PacketSet, deciding_entries
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.link_rules import UNTAGGED
 from multicast_harness._internal.site.port_index import member_vlans
+from ..firewall.flows import HostFlow, Purpose, host_flows
+from ..hosts.quality_findings import netmtu
+from .port_findings import membership
 
 _PROTOCOLS = {**PROTOCOL_NUMBERS, "sctp": 132}
 

@@ -14,17 +14,13 @@ from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.firewall.flows import HostFlow, Purpose
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import (
-    Drop,
-    Extent,
-    host_firewalls,
-)
-from multicast_harness._internal.diagnosis.topics.vrrp.state import VirtualAddresses
 from multicast_harness._internal.facts import Pinged
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.facts.traffic import VrrpNoAccept
+from ..firewall.flows import HostFlow, Purpose
+from ..firewall.host_firewall import Drop, Extent, host_firewalls
+from .state import VirtualAddresses
 
 _ECHO_REQUESTS = {4: ("1", 8), 6: ("58", 128)}
 """The IP protocol and the ICMP type of an echo request, by IP version."""

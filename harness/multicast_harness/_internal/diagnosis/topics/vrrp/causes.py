@@ -7,11 +7,11 @@ from functools import partial
 from multicast_harness._internal.diagnosis.cause_types import KnownCause, Level
 from multicast_harness._internal.diagnosis.graded_findings import graded
 from multicast_harness._internal.diagnosis.rule_types import Weight, define, rule
-from multicast_harness._internal.diagnosis.topics.hosts import log_host_findings as host_logs
-from multicast_harness._internal.diagnosis.topics.vrrp import accept as vrrp_accept
-from multicast_harness._internal.diagnosis.topics.vrrp import errors as vrrp_errors
-from multicast_harness._internal.diagnosis.topics.vrrp import router_findings as routers
-from multicast_harness._internal.diagnosis.topics.vrrp import takeovers
+from ..hosts import log_host_findings as host_logs
+from . import accept as vrrp_accept
+from . import errors as vrrp_errors
+from . import router_findings as routers
+from . import takeovers
 
 W = Weight
 _LOG = "journalctl -u keepalived -n 50; ip -br address"

@@ -11,19 +11,12 @@ from multicast_harness._internal.diagnosis.findings import RuleFinding
 from multicast_harness._internal.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnosis.incidents.types import Timeline
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import describe
-from multicast_harness._internal.diagnosis.topics.vrrp.outages import (
-    DAY_S,
-    Outage,
-    find_outages,
-    harmless_places,
-    is_recent,
-    recent_events,
-)
 from multicast_harness._internal.facts.event_kinds import EventKind as K
 from multicast_harness._internal.facts.event_kinds import VrrpError as E
 from multicast_harness._internal.facts.logs import LogEvent
 from multicast_harness._internal.facts.text import name_nodes
+from ..corosync.log_findings import describe
+from .outages import DAY_S, Outage, find_outages, harmless_places, is_recent, recent_events
 
 W = Weight
 _SETTINGS, _DISCARDED = "vrrp-settings-differ", "vrrp-advert-invalid"

@@ -7,14 +7,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from multicast_harness._internal.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import Findings, describe
-from multicast_harness._internal.diagnosis.topics.vrrp.outages import DAY_S, recent_events
-from multicast_harness._internal.diagnosis.topics.vrrp.state import VirtualAddresses, final_roles
 from multicast_harness._internal.facts.hosts import ServiceState
 from multicast_harness._internal.facts.logs import EventKind, LogEvent
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.text import name_nodes
 from multicast_harness._internal.facts.traffic import VrrpInUse
+from ..corosync.log_findings import Findings, describe
+from .outages import DAY_S, recent_events
+from .state import VirtualAddresses, final_roles
 
 K = EventKind
 _MAX_ROUTERS = 16

@@ -8,15 +8,12 @@ from ipaddress import ip_interface, ip_network
 
 from multicast_harness._internal.diagnosis.cluster_location import Address
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.topics.hosts.host_state import (
-    Prefix,
-    host_states,
-)
 from multicast_harness._internal.facts import HostAddress
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.hosts import ServiceState
 from multicast_harness._internal.facts.logs import EventKind, LogEvent
 from multicast_harness._internal.facts.traffic import RunningDaemons, VrrpInUse
+from ..hosts.host_state import Prefix, host_states
 
 K = EventKind
 _ROLES = frozenset({K.VRRP_MASTER, K.VRRP_BACKUP, K.VRRP_FAULT})

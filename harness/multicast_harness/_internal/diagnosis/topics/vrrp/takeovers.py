@@ -9,12 +9,6 @@ from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
 from multicast_harness._internal.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.topics.corosync.log_findings import Findings, describe
-from multicast_harness._internal.diagnosis.topics.vrrp.outages import (
-    DAY_S,
-    recent_events,
-    router_of,
-)
 from multicast_harness._internal.facts.event_kinds import (
     VRRP_EVENTS,
     VRRP_LOSSES,
@@ -22,6 +16,8 @@ from multicast_harness._internal.facts.event_kinds import (
 )
 from multicast_harness._internal.facts.logs import LogEvent
 from multicast_harness._internal.facts.text import format_duration
+from ..corosync.log_findings import Findings, describe
+from .outages import DAY_S, recent_events, router_of
 
 K = EventKind
 _ELECTION_S = 10.0

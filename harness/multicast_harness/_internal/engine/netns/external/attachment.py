@@ -8,13 +8,13 @@ from contextlib import contextmanager
 from multicast_harness._internal.analysis.observations.model import Phase, Remark
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.real_switch import RealSwitch
-from multicast_harness._internal.engine.netns.external.cabling_check import CablingError
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort, open_ports
-from multicast_harness._internal.engine.netns.external.preflight import Preflight
-from multicast_harness._internal.engine.netns.external.survey import LISTEN_S, Survey
 from multicast_harness._internal.errors import ArgumentError, HostError
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.model import PeerKind, Plan, Port
+from .cabling_check import CablingError
+from .ports import ExternalPort, open_ports
+from .preflight import Preflight
+from .survey import LISTEN_S, Survey
 
 
 @contextmanager

@@ -12,10 +12,10 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import permutations
 
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort, receive_frames
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.packet import Frame
 from multicast_harness._internal.net.wire import ethernet
+from .ports import ExternalPort, receive_frames
 
 _ETHERTYPE_EXPERIMENTAL = 0x88B5
 _BROADCAST = b"\xff" * ethernet.MAC_LENGTH

@@ -20,11 +20,6 @@ from dataclasses import replace
 from enum import StrEnum
 from itertools import islice
 
-from multicast_harness._internal.engine.netns.external.eligibility import eligible_interfaces
-from multicast_harness._internal.engine.netns.linux import nft
-from multicast_harness._internal.engine.netns.linux.error_hints import EGRESS_HOOK
-from multicast_harness._internal.engine.netns.linux.link_states import get_link
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.protocols.storm_control import PortLimit, TokenBucket
 from multicast_harness._internal.net.sockets.interfaces import Interface, interfaces
@@ -39,6 +34,11 @@ from multicast_harness._internal.net.sockets.packet import (
     set_receive_mode,
 )
 from multicast_harness._internal.net.sockets.rtnetlink import parse_attributes
+from ..linux import nft
+from ..linux.error_hints import EGRESS_HOOK
+from ..linux.link_states import get_link
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from .eligibility import eligible_interfaces
 
 MAX_FRAMES_PER_S = 2000
 """The rate limit of each interface, which is also the size of the largest burst."""

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.engine.netns.external.cabling_check import check_addresses, check_cabling
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort, receive_frames
-from multicast_harness._internal.engine.netns.external.survey import CONVERGENCE_S, LISTEN_S, Survey
 from multicast_harness._internal.net.sockets.interfaces import interfaces
+from .cabling_check import check_addresses, check_cabling
+from .ports import ExternalPort, receive_frames
+from .survey import CONVERGENCE_S, LISTEN_S, Survey
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

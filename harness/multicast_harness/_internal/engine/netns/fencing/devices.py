@@ -7,15 +7,15 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.fencing.character_device import CharacterDevice
-from multicast_harness._internal.engine.netns.fencing.node_resets import NodeResets
-from multicast_harness._internal.engine.netns.fencing.power_switch import PowerSwitch
-from multicast_harness._internal.engine.netns.fencing.watchdogs import Watchdogs
 from multicast_harness._internal.engine.node_programs.isolation import WATCHDOG, is_virtual_time
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.fencing import ResetCause
 from multicast_harness._internal.plan.types.model import Action, ActionKind
+from .character_device import CharacterDevice
+from .node_resets import NodeResets
+from .power_switch import PowerSwitch
+from .watchdogs import Watchdogs
 
 
 class FencingDevices:

@@ -8,11 +8,11 @@ from functools import partial
 from multicast_harness._internal.analysis.observations.model import NodeBooted, NodeReset, Remark
 from multicast_harness._internal.analysis.observations.phrases import describe_reset, format_time
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.fencing import BOOT_S, ResetCause
 from multicast_harness._internal.plan.types.model import Action, Plan
 from multicast_harness._internal.plan.types.resets import PowerChange, ResetTracker, with_resets
+from ..recording.clock import Clock
 
 
 class NodeResets:

@@ -7,11 +7,11 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.engine.netns.fencing.node_resets import NodeResets
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.node_programs import fence_agent
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.fencing import POWER_SWITCH_S, ResetCause
+from ..linux.namespaces import inside
+from .node_resets import NodeResets
 
 
 class PowerSwitch:

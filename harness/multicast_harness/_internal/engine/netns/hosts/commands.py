@@ -16,11 +16,11 @@ from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
 from multicast_harness._internal.site.ovs_commands import VSCTL
+from ..linux.tools import PATH
 
 LIMIT_S = 10.0
 """The time limit, in seconds, for one process. A command normally takes a few milliseconds."""

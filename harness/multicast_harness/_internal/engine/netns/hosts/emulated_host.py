@@ -17,8 +17,6 @@ import socket
 from collections import deque
 from collections.abc import Iterable
 
-from multicast_harness._internal.engine.netns.hosts.kernel_report_filter import OWN_MARK, mute_kernel
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import Effect, Send, SourceFilter
@@ -29,6 +27,8 @@ from multicast_harness._internal.net.sockets.loop import Alarm, Loop
 from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanHost
+from ..recording.clock import Clock
+from .kernel_report_filter import OWN_MARK, mute_kernel
 
 _LINK_LIMIT_S, _LINK_POLL_S = 0.5, 0.001
 """The timeout and the retry interval, in seconds, for sending frames while a link is coming up.

@@ -10,8 +10,6 @@ from __future__ import annotations
 import random
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.hosts.router import StackSender
-from multicast_harness._internal.engine.netns.linux.sockets import announce, index_of
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Send, SourceFilter
 from multicast_harness._internal.net.protocols.host import NO_SOURCE, MembershipHost
@@ -20,6 +18,8 @@ from multicast_harness._internal.net.protocols.interface_state import InterfaceF
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.model import PlanHost
+from ..linux.sockets import announce, index_of
+from .router import StackSender
 
 _IGMP = Path("/proc/thread-self/net/igmp")
 

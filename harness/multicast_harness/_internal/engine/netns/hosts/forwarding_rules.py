@@ -12,12 +12,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.engine.netns.linux.netlink import (
-    HEADER,
-    NETLINK_NETFILTER,
-    NetlinkSocket,
-    NotificationsLostError,
-)
 from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.protocols.firewall.frames import datagram_from_frame
 from multicast_harness._internal.net.protocols.firewall.packet import Packet
@@ -26,6 +20,7 @@ from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.site.linux_commands import adds_tc_filter
+from ..linux.netlink import HEADER, NETLINK_NETFILTER, NetlinkSocket, NotificationsLostError
 
 if TYPE_CHECKING:
     from multicast_harness._internal.plan.router_rules import RouterFirewall

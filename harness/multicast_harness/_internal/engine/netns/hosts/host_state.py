@@ -9,22 +9,17 @@ from collections.abc import Sequence
 from functools import partial
 
 from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.engine.netns.hosts.commands import (
-    CommandResult,
-    RunVsctl,
-    find_tool,
-    run_commands,
-)
-from multicast_harness._internal.engine.netns.hosts.host_vswitch import HostVswitch, disable_checksum_offload
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.interfaces import find_address, is_up
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.switches import vswitchd
 from multicast_harness._internal.errors import HostError, RuleRejectedError
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.ovs_commands import VSCTL
+from ..links.fabric import Fabric
+from ..linux.interfaces import find_address, is_up
+from ..linux.namespaces import inside
+from ..switches import vswitchd
+from .commands import CommandResult, RunVsctl, find_tool, run_commands
+from .host_vswitch import HostVswitch, disable_checksum_offload
 
 _PACKAGES = {"ip": "iproute2", "bridge": "iproute2", "tc": "iproute2", "nft": "nftables", "ipset": "ipset"}
 """The Debian package of each tool. The remaining tools are part of iptables."""

@@ -12,12 +12,12 @@ from contextlib import suppress
 from pathlib import Path
 
 from multicast_harness._internal.engine.common.guest import guest_has_ovs_datapath
-from multicast_harness._internal.engine.netns.hosts.commands import CommandResult, run_program
-from multicast_harness._internal.engine.netns.linux.offload import compute_checksums
-from multicast_harness._internal.engine.netns.switches.vswitchd import Daemons
 from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.ovs_commands import SEPARATOR, VSCTL, check_vsctl, created_bridges
+from ..linux.offload import compute_checksums
+from ..switches.vswitchd import Daemons
+from .commands import CommandResult, run_program
 
 _PORT_SYSCTLS = {
     "ipv4/conf/{}/arp_ignore": "8",  # Do not reply to any ARP request.

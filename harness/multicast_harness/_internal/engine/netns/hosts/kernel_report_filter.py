@@ -9,10 +9,11 @@ from __future__ import annotations
 import struct
 from collections.abc import Iterable, Mapping
 
-from multicast_harness._internal.engine.netns.linux.error_hints import EGRESS_HOOK
-from multicast_harness._internal.engine.netns.linux.matches import IGMP, MLD
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.nft import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from ..linux.error_hints import EGRESS_HOOK
+from ..linux.matches import IGMP, MLD
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from ..linux.nft import (
     DROP,
     NFPROTO_NETDEV,
     Cmp,
@@ -26,7 +27,6 @@ from multicast_harness._internal.engine.netns.linux.nft import (
     new_table,
     verdict,
 )
-from multicast_harness._internal.net.protocols.dialect import Dialect
 
 OWN_MARK = 0x4D43
 """The SO_MARK value of the harness's packet sockets, which distinguishes their frames from frames that the

@@ -13,11 +13,11 @@ from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux.sockets import index_of
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanHost
 from multicast_harness._internal.plan.types.routing import PlanRoute, Routing
+from ..linux.sockets import index_of
 
 _MAX_INTERFACES = 32
 """MAXVIFS and MAXMIFS."""

@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 
-from multicast_harness._internal.engine.netns.hosts.forwarding_rules import ForwardingRules
-from multicast_harness._internal.engine.netns.hosts.kernel_router import KernelRouter, can_forward
-from multicast_harness._internal.engine.netns.hosts.userspace_router import UserspaceRouter
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.types.multicast_paths import find_ingress_interfaces, routed_streams
 from multicast_harness._internal.plan.types.routing import Routing
+from .forwarding_rules import ForwardingRules
+from .kernel_router import KernelRouter, can_forward
+from .userspace_router import UserspaceRouter
 
 
 class MulticastRouters:

@@ -10,8 +10,8 @@ import socket
 from contextlib import suppress
 
 from multicast_harness._internal.engine.common.forged_frames import frame_of
-from multicast_harness._internal.engine.netns.hosts.kernel_report_filter import OWN_MARK
 from multicast_harness._internal.plan.types.model import Forgery
+from .kernel_report_filter import OWN_MARK
 
 
 class Forger:

@@ -8,7 +8,6 @@ from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import ReassemblyState
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.protocols.fragments import (
     REASSEMBLY_TIMEOUT_S,
     SYSCTL_PREFIX,
@@ -17,6 +16,7 @@ from multicast_harness._internal.net.protocols.fragments import (
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
 from multicast_harness._internal.plan.types.model import Plan
+from ..recording.clock import Clock
 
 _POLL_REAL_S = 0.1
 _SOCKSTAT = {4: Path("/proc/thread-self/net/sockstat"), 6: Path("/proc/thread-self/net/sockstat6")}

@@ -12,10 +12,6 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
-from multicast_harness._internal.engine.netns.linux.sockets import index_of, open_raw_sender
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.recording.journal import LabJournal
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import Effect, Send, TableChange
@@ -28,6 +24,10 @@ from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.net.wire import ethernet, ipv4, ipv6
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PeerKind, PlanHost
+from ..linux.interfaces import interface_of
+from ..linux.sockets import index_of, open_raw_sender
+from ..recording.clock import Clock
+from ..recording.journal import LabJournal
 
 WIRE_RESPONSE_S = {Dialect.IGMP: 0.1, Dialect.MLD: 0.02}
 """The smallest Max Response Time that a query can use, in real seconds, for each protocol.

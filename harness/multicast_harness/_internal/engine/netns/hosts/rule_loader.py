@@ -11,13 +11,13 @@ from dataclasses import replace
 from itertools import takewhile
 
 from multicast_harness._internal.engine.child_process import call_in_child
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool, run_commands
-from multicast_harness._internal.engine.netns.hosts.rule_errors import parse_errors
-from multicast_harness._internal.engine.netns.linux.userns import isolate
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.site.firewall import count_open_braces
 from multicast_harness._internal.site.linux_commands import LinuxCommand, check_command
 from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
+from ..linux.userns import isolate
+from .commands import find_tool, run_commands
+from .rule_errors import parse_errors
 
 MAX_ATTEMPTS = 200
 _NFT_BLOCKS = ("table ", "chain ", "set ", "map ", "flowtable ")

@@ -12,8 +12,6 @@ from contextlib import suppress
 from functools import partial
 from itertools import islice
 
-from multicast_harness._internal.engine.netns.hosts.forwarding_rules import ForwardingRules
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
 from multicast_harness._internal.net.sockets.bpf import DATA_TO_GROUPS, MAX_FRAME, attach, without_truncation
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.packet import (
@@ -30,6 +28,8 @@ from multicast_harness._internal.net.wire.routed import destination_and_hops, fo
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.model import PlanHost
 from multicast_harness._internal.plan.types.routing import Routing
+from ..linux.interfaces import interface_of
+from .forwarding_rules import ForwardingRules
 
 _READ_AT_ONCE = 256
 """The maximum number of frames to read from one interface before the other interfaces get a turn."""

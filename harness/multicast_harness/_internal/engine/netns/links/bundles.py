@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Protocol
 
-from multicast_harness._internal.engine.netns.links.cabling import Bundle, LinkEndpoint
-from multicast_harness._internal.engine.netns.links.wiring import End
-from multicast_harness._internal.engine.netns.linux import layers, link_states, messages
-from multicast_harness._internal.engine.netns.linux.link_states import OperState
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness._internal.plan.types.bonds import BondOptions
+from ..linux import layers, link_states, messages
+from ..linux.link_states import OperState
+from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket
+from .cabling import Bundle, LinkEndpoint
+from .wiring import End
 
 _OWN, _PARTNER = 0, 1
 

@@ -11,17 +11,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import count
 
-from multicast_harness._internal.engine.netns.links.wiring import (
-    HOST_BRIDGE_PORT,
-    BundleSpec,
-    End,
-    HostSpec,
-    LinkSpec,
-    SwitchSpec,
-)
-from multicast_harness._internal.engine.netns.linux.messages import VethEnd
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
 from multicast_harness._internal.errors import LabError
+from ..linux.messages import VethEnd
+from ..linux.sockets import INTERFACE, INTERFACE_INDEX
+from .wiring import HOST_BRIDGE_PORT, BundleSpec, End, HostSpec, LinkSpec, SwitchSpec
 
 MAX_PORTS = 1023
 """The kernel's limit on the number of ports per bridge (BR_MAX_PORTS - 1).

@@ -11,18 +11,13 @@ from collections.abc import Sequence
 from contextlib import ExitStack, suppress
 from socket import if_nameindex
 
-from multicast_harness._internal.engine.netns.links.cabling import Cabling
-from multicast_harness._internal.engine.netns.links.relayed_links import RelayedLinks
-from multicast_harness._internal.engine.netns.links.wiring import (
-    HOST_BRIDGE_PORT,
-    HostSpec,
-    LinkSpec,
-    SwitchSpec,
-)
-from multicast_harness._internal.engine.netns.linux import messages
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness._internal.errors import LabError
+from ..linux import messages
+from ..linux.namespaces import create_namespace, inside
+from ..linux.netlink import NetlinkSocket
+from .cabling import Cabling
+from .relayed_links import RelayedLinks
+from .wiring import HOST_BRIDGE_PORT, HostSpec, LinkSpec, SwitchSpec
 
 
 class DescriptorFabric:

@@ -17,29 +17,18 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self
 
-from multicast_harness._internal.engine.netns.links.bundles import Bundles
-from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring
-from multicast_harness._internal.engine.netns.links.wiring import (
-    BRIDGE,
-    End,
-    HostSpec,
-    LinkSpec,
-    MakeWiring,
-    SwitchSpec,
-)
-from multicast_harness._internal.engine.netns.linux import host_ipv6, link_states, messages
-from multicast_harness._internal.engine.netns.linux.link_states import LinkState, OperState
-from multicast_harness._internal.engine.netns.linux.messages import HostSettings
-from multicast_harness._internal.engine.netns.linux.namespaces import (
-    inside,
-    raise_fd_limit,
-    switching_namespaces,
-)
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.wire import ipv6
 from multicast_harness._internal.net.wire.membership import Address
+from ..linux import host_ipv6, link_states, messages
+from ..linux.link_states import LinkState, OperState
+from ..linux.messages import HostSettings
+from ..linux.namespaces import inside, raise_fd_limit, switching_namespaces
+from ..linux.netlink import NetlinkSocket
+from ..linux.sockets import INTERFACE, INTERFACE_INDEX
+from .bundles import Bundles
+from .veth_wiring import VethWiring
+from .wiring import BRIDGE, End, HostSpec, LinkSpec, MakeWiring, SwitchSpec
 
 READY_LIMIT_S = 10.0
 _POLL_S = 0.002

@@ -11,18 +11,18 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import count, product
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.losses import drop_action
-from multicast_harness._internal.engine.netns.links.wiring import HOST_BRIDGE_PORT
-from multicast_harness._internal.engine.netns.linux import error_hints, matches, nft
-from multicast_harness._internal.engine.netns.linux.messages import name_field
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.nft import Base, Cmp, Expression, Hook, Meta, Rule
 from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
 from multicast_harness._internal.plan.types.filtering import LinkFilter, link_filters
 from multicast_harness._internal.plan.types.filters import FilterRule, SwitchFilter
 from multicast_harness._internal.plan.types.model import End, Plan
+from ..linux import error_hints, matches, nft
+from ..linux.messages import name_field
+from ..linux.namespaces import inside
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from ..linux.nft import Base, Cmp, Expression, Hook, Meta, Rule
+from .fabric import Fabric
+from .losses import drop_action
+from .wiring import HOST_BRIDGE_PORT
 
 _PRIORITY = -10
 _ADDRESS_TYPES = {4: 7, 16: 8, 6: 9}

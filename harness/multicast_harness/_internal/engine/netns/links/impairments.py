@@ -7,18 +7,6 @@ from __future__ import annotations
 
 from functools import cached_property
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.filters import InstalledTables, filter_tables
-from multicast_harness._internal.engine.netns.links.losses import (
-    Losses,
-    drop_oversized,
-    drop_tagged,
-    loss_rules,
-    require_silent_drops,
-)
-from multicast_harness._internal.engine.netns.links.relay import Relay, member_ends
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.offload import compute_checksums
 from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.bonds import PlanBond
@@ -28,6 +16,12 @@ from multicast_harness._internal.plan.types.model import End, ImpairedEnd, Plan,
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.site.cluster import Transport
+from ..linux.namespaces import inside
+from ..linux.offload import compute_checksums
+from .fabric import Fabric
+from .filters import InstalledTables, filter_tables
+from .losses import Losses, drop_oversized, drop_tagged, loss_rules, require_silent_drops
+from .relay import Relay, member_ends
 
 
 class ImpairedLinks:

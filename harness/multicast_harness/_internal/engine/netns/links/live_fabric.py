@@ -23,20 +23,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import count
 
-from multicast_harness._internal.engine.netns.links.cabling import MAX_MTU
-from multicast_harness._internal.engine.netns.links.port_devices import HIDDEN_MAC, PortDevices
-from multicast_harness._internal.engine.netns.links.vlan_fabric import VlanBridge, VlanFabric
-from multicast_harness._internal.engine.netns.links.wiring import (
-    End,
-    HostSpec,
-    LinkSpec,
-    MakeWiring,
-    SwitchSpec,
-)
-from multicast_harness._internal.engine.netns.linux import layers, link_states
-from multicast_harness._internal.engine.netns.linux.link_states import OperState
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.live_ports import (
@@ -47,6 +33,14 @@ from multicast_harness._internal.plan.types.live_ports import (
     by_interface,
 )
 from multicast_harness._internal.plan.types.model import Plan
+from ..linux import layers, link_states
+from ..linux.link_states import OperState
+from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket
+from .cabling import MAX_MTU
+from .port_devices import HIDDEN_MAC, PortDevices
+from .vlan_fabric import VlanBridge, VlanFabric
+from .wiring import End, HostSpec, LinkSpec, MakeWiring, SwitchSpec
 
 _USE_VIRTUAL = "use --backend virtual"
 _CARRIER_LIMIT_S, _POLL_S = 0.2, 0.0005

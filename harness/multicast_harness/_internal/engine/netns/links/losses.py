@@ -19,11 +19,12 @@ import struct
 from collections.abc import Iterable
 from contextlib import nullcontext
 
-from multicast_harness._internal.engine.netns.linux.error_hints import EGRESS_HOOK, FORWARDING
-from multicast_harness._internal.engine.netns.linux.matches import IGMP, LAST_HOP, MLD
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.nft import (
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from ..linux.error_hints import EGRESS_HOOK, FORWARDING
+from ..linux.matches import IGMP, LAST_HOP, MLD
+from ..linux.namespaces import inside
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from ..linux.nft import (
     DROP,
     NFPROTO_NETDEV,
     Base,
@@ -46,7 +47,6 @@ from multicast_harness._internal.engine.netns.linux.nft import (
     to_network_order,
     verdict,
 )
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 
 _ETHERNET_HEADER = 14
 _A_MILLION = 1_000_000

@@ -15,19 +15,19 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from functools import partial
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.filters import FilterTable, InstalledTables
-from multicast_harness._internal.engine.netns.links.losses import drop_action
-from multicast_harness._internal.engine.netns.linux import matches, nft
-from multicast_harness._internal.engine.netns.linux.interfaces import ADDRESS_CHANGES, all_addresses
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
-from multicast_harness._internal.engine.netns.linux.nft import Base, Hook, Rule
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.live_ports import by_interface
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.types.partitions import Partition
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..linux import matches, nft
+from ..linux.interfaces import ADDRESS_CHANGES, all_addresses
+from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket, NotificationsLostError
+from ..linux.nft import Base, Hook, Rule
+from .fabric import Fabric
+from .filters import FilterTable, InstalledTables
+from .losses import drop_action
 
 _MAC_LENGTH = 6
 _SOURCES: dict[int, Rule] = {

@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from multicast_harness._internal.engine.netns.links.cabling import MAX_MTU
-from multicast_harness._internal.engine.netns.linux import layers, messages
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
 from multicast_harness._internal.plan.types.bonds import BondOptions
 from multicast_harness._internal.plan.types.live_ports import LiveMember, LivePort, PortVlan
+from ..linux import layers, messages
+from ..linux.netlink import NetlinkSocket
+from .cabling import MAX_MTU
 
 HIDDEN_MAC = "02:cb:00:00:00:02"
 _FIRST_INDEX = 2_000_000

@@ -27,9 +27,6 @@ from multicast_harness._internal.engine.common.link_queue import (
     traits_of,
 )
 from multicast_harness._internal.engine.common.rate_queue import RateQueue, RateQueues
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.relay_bypass import Bypass
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.net.sockets.bpf import MAX_FRAME
 from multicast_harness._internal.net.sockets.loop import Alarm, Loop
 from multicast_harness._internal.net.sockets.packet import (
@@ -47,6 +44,9 @@ from multicast_harness._internal.net.sockets.packet import (
 )
 from multicast_harness._internal.plan.types.impairment import Impairment
 from multicast_harness._internal.plan.types.model import End
+from ..linux.namespaces import inside
+from .fabric import Fabric
+from .relay_bypass import Bypass
 
 _PACKET_QDISC_BYPASS = 20  # linux/if_packet.h
 _LARGEST = VNET_HEADER + MAX_FRAME

@@ -6,16 +6,12 @@ from collections.abc import Mapping
 from contextlib import suppress
 from socket import if_nameindex
 
-from multicast_harness._internal.engine.netns.linux import error_hints, nft
-from multicast_harness._internal.engine.netns.linux.interfaces import LINK_CHANGES, carriers
-from multicast_harness._internal.engine.netns.linux.messages import set_link
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import (
-    NETLINK_NETFILTER,
-    NetlinkSocket,
-    NotificationsLostError,
-)
 from multicast_harness._internal.net.sockets.loop import Loop
+from ..linux import error_hints, nft
+from ..linux.interfaces import LINK_CHANGES, carriers
+from ..linux.messages import set_link
+from ..linux.namespaces import inside
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket, NotificationsLostError
 
 _TABLE = (nft.NFPROTO_NETDEV, "bypass")
 

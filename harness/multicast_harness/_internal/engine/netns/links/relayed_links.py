@@ -10,11 +10,11 @@ from __future__ import annotations
 import os
 from collections.abc import Mapping
 
-from multicast_harness._internal.engine.netns.links.cabling import InnerEnd
-from multicast_harness._internal.engine.netns.links.wiring import End
-from multicast_harness._internal.engine.netns.linux import messages
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
+from ..linux import messages
+from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket
+from .cabling import InnerEnd
+from .wiring import End
 
 
 class RelayedLinks:

@@ -12,21 +12,16 @@ from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from functools import cached_property
 
-from multicast_harness._internal.engine.netns.links.bundles import Bundles
-from multicast_harness._internal.engine.netns.links.cabling import RELAY, Cable
-from multicast_harness._internal.engine.netns.links.descriptor_fabric import DescriptorFabric
-from multicast_harness._internal.engine.netns.links.relayed_links import RelayedLinks
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE, HostSpec, SwitchSpec
-from multicast_harness._internal.engine.netns.linux import messages
-from multicast_harness._internal.engine.netns.linux.messages import VethEnd
-from multicast_harness._internal.engine.netns.linux.namespaces import (
-    create_namespace,
-    creating_namespaces,
-    inside,
-    quiet_namespace,
-)
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
+from ..linux import messages
+from ..linux.messages import VethEnd
+from ..linux.namespaces import create_namespace, creating_namespaces, inside, quiet_namespace
+from ..linux.netlink import NetlinkSocket
+from ..linux.sockets import INTERFACE, INTERFACE_INDEX
+from .bundles import Bundles
+from .cabling import RELAY, Cable
+from .descriptor_fabric import DescriptorFabric
+from .relayed_links import RelayedLinks
+from .wiring import BRIDGE, HostSpec, SwitchSpec
 
 
 class VethWiring(DescriptorFabric):

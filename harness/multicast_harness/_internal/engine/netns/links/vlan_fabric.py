@@ -18,17 +18,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.wiring import (
-    BundleSpec,
-    End,
-    HostSpec,
-    LinkSpec,
-    MakeWiring,
-    SwitchSpec,
-)
-from multicast_harness._internal.engine.netns.linux import layers
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
+from ..linux import layers
+from ..linux.sockets import INTERFACE_INDEX
+from .fabric import Fabric
+from .wiring import BundleSpec, End, HostSpec, LinkSpec, MakeWiring, SwitchSpec
 
 _TRUNK = "trunk"
 _BREAKOUT_MAC = "02:cb:00:00:00:01"

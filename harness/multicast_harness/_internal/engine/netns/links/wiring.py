@@ -11,12 +11,9 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address
 from typing import Protocol
 
-from multicast_harness._internal.engine.netns.linux.host_ipv6 import HostIPv6
-from multicast_harness._internal.engine.netns.linux.messages import (
-    IGMPV2_REPORT_INTERVAL_MS,
-    IGMPV3_REPORT_INTERVAL_MS,
-)
 from multicast_harness._internal.plan.types.bonds import BondOptions
+from ..linux.host_ipv6 import HostIPv6
+from ..linux.messages import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
 
 BRIDGE = "br0"
 """The name of the bridge in every switch."""

@@ -12,8 +12,8 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.errors import LabError
+from .namespaces import inside
 
 IFA_F_NODAD = 0x02
 """The address flag that disables duplicate address detection. It marks the addresses that a lab assigns."""

@@ -16,14 +16,8 @@ from ipaddress import IPv6Address, IPv6Interface
 
 from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg
 
-from multicast_harness._internal.engine.netns.linux.address_setup import IFA_F_NODAD
-from multicast_harness._internal.engine.netns.linux.messages import (
-    RTM_DELADDR,
-    RTM_NEWADDR,
-    Template,
-    encode_change,
-    encode_new,
-)
+from .address_setup import IFA_F_NODAD
+from .messages import RTM_DELADDR, RTM_NEWADDR, Template, encode_change, encode_new
 
 MLDV1_REPORT_INTERVAL_MS = 10_000
 MLDV2_REPORT_INTERVAL_MS = 1_000

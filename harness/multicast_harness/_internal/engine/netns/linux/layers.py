@@ -12,8 +12,10 @@ import sys
 from collections.abc import Mapping, Sequence
 from functools import cache
 
-from multicast_harness._internal.engine.netns.linux.namespaces import create_namespace, inside
-from multicast_harness._internal.engine.netns.linux.netlink import (
+from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
+from multicast_harness._internal.plan.types.bonds import BondOptions
+from .namespaces import create_namespace, inside
+from .netlink import (
     HEADER,
     NLM_F_ACK,
     NLM_F_CREATE,
@@ -24,8 +26,6 @@ from multicast_harness._internal.engine.netns.linux.netlink import (
     RefusedError,
     attributes,
 )
-from multicast_harness._internal.net.protocols.link_aggregation import HashPolicy
-from multicast_harness._internal.plan.types.bonds import BondOptions
 
 _RTM_NEWLINK, _RTM_DELLINK, _RTM_SETLINK = 16, 17, 19
 _AF_BRIDGE = 7

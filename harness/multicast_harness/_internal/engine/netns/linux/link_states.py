@@ -11,13 +11,8 @@ from enum import IntEnum
 
 from pyroute2.netlink.rtnl.ifinfmsg import ifinfmsg
 
-from multicast_harness._internal.engine.netns.linux.messages import encode
-from multicast_harness._internal.engine.netns.linux.netlink import (
-    HEADER,
-    NLM_F_DUMP,
-    NLM_F_REQUEST,
-    attributes,
-)
+from .messages import encode
+from .netlink import HEADER, NLM_F_DUMP, NLM_F_REQUEST, attributes
 
 RTM_GETLINK = 18
 

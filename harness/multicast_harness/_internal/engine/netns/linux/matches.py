@@ -7,18 +7,9 @@ rule has already excluded packets of other protocols.
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.netns.linux.nft import (
-    Base,
-    Cmp,
-    Meta,
-    Rule,
-    compare,
-    mask,
-    meta,
-    payload,
-)
 from multicast_harness._internal.net.wire.ethernet import multicast_mac
 from multicast_harness._internal.net.wire.mld import ALL_NODES
+from .nft import Base, Cmp, Meta, Rule, compare, mask, meta, payload
 
 ETHERTYPE_IPV4 = b"\x08\x00"
 ETHERTYPE_IPV6 = b"\x86\xdd"

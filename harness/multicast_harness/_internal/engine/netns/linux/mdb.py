@@ -16,7 +16,10 @@ from dataclasses import dataclass
 from enum import IntEnum
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.engine.netns.linux.netlink import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
+from multicast_harness._internal.net.wire.membership import Address
+from .netlink import (
     HEADER,
     NLM_F_ACK,
     NLM_F_CREATE,
@@ -26,10 +29,7 @@ from multicast_harness._internal.engine.netns.linux.netlink import (
     NetlinkSocket,
     attributes,
 )
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
-from multicast_harness._internal.net.wire.membership import Address
+from .sockets import INTERFACE_INDEX
 
 RTM_NEWMDB = 84
 RTM_DELMDB = 85

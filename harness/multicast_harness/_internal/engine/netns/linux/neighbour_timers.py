@@ -9,13 +9,8 @@ import socket
 import struct
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux.netlink import (
-    HEADER,
-    NLM_F_ACK,
-    NLM_F_REQUEST,
-    NetlinkSocket,
-)
-from multicast_harness._internal.engine.netns.linux.nft import attribute
+from .netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
+from .nft import attribute
 
 _RTM_SETNEIGHTBL = 67
 _NDTA_NAME, _NDTA_PARMS = 1, 6

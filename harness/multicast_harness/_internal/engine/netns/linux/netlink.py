@@ -16,12 +16,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from types import TracebackType
 from typing import Self
 
-from multicast_harness._internal.engine.netns.linux.error_hints import (
-    ANOTHER_KERNEL,
-    NETWORKS,
-    SystemCallError,
-)
 from multicast_harness._internal.errors import LabError
+from .error_hints import ANOTHER_KERNEL, NETWORKS, SystemCallError
 
 NETLINK_ROUTE = 0
 NETLINK_NETFILTER = 12

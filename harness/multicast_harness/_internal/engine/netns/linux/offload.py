@@ -12,7 +12,7 @@ import fcntl
 import socket
 import struct
 
-from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
+from .error_hints import SystemCallError
 
 _SIOCETHTOOL = 0x8946
 _ETHTOOL_STXCSUM = 0x17

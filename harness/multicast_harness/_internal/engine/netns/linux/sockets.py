@@ -10,7 +10,6 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
 from multicast_harness._internal.net.sockets import groups
 from multicast_harness._internal.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
 from multicast_harness._internal.net.sockets.groups import InterfaceSelector, sockaddr
@@ -18,6 +17,7 @@ from multicast_harness._internal.net.sockets.packet import grow_buffer
 from multicast_harness._internal.net.wire import ethernet, ipv6
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanHost
+from .interfaces import interface_of
 
 INTERFACE = "eth0"
 """The name of a lab host's network interface. A node with several interfaces uses other names."""

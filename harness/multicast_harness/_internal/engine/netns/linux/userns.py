@@ -14,12 +14,6 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux import error_hints
-from multicast_harness._internal.engine.netns.linux.namespaces import (
-    create_namespace,
-    current_namespace,
-    setns,
-)
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.system_calls import (
     CLONE_NEWNET,
@@ -27,6 +21,8 @@ from multicast_harness._internal.net.sockets.system_calls import (
     CLONE_NEWUSER,
     unshare,
 )
+from . import error_hints
+from .namespaces import create_namespace, current_namespace, setns
 
 CAP_NET_ADMIN = 12
 CAP_NET_RAW = 13
@@ -41,7 +37,7 @@ Tests substitute their own function to simulate other hosts.
 
 
 _TRIAL = """\
-from multicast_harness._internal.engine.netns.linux.userns import isolate
+from .userns import isolate
 from multicast_harness._internal.errors import HostError
 try:
     isolate()

@@ -7,14 +7,14 @@ import struct
 from contextlib import suppress
 from ipaddress import ip_network
 
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
-from multicast_harness._internal.engine.netns.network.devices import Devices
 from multicast_harness._internal.net.sockets.local_addresses import OwnAddress, own_addresses
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.mld import ALL_NODES
 from multicast_harness._internal.plan.types.connections import AddressMove
 from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import Plan
+from ..linux.interfaces import interface_of
+from .devices import Devices
 
 _ETHERTYPE_ARP = 0x0806
 _ARP_REQUEST_HEADER = struct.pack("!HHBBH", 1, 0x0800, 6, 4, 1)

@@ -14,34 +14,6 @@ from ipaddress import IPv6Address
 
 from multicast_harness._internal.analysis.observations.model import HostDisturbance, Remark
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort
-from multicast_harness._internal.engine.netns.hosts.host_state import HostStates
-from multicast_harness._internal.engine.netns.links.impairments import ImpairedLinks
-from multicast_harness._internal.engine.netns.links.partitions import Partitions
-from multicast_harness._internal.engine.netns.links.relay import Relay
-from multicast_harness._internal.engine.netns.links.veth_wiring import VethWiring
-from multicast_harness._internal.engine.netns.links.wiring import MakeWiring
-from multicast_harness._internal.engine.netns.linux.address_setup import wait_for_ipv6_addresses
-from multicast_harness._internal.engine.netns.linux.namespaces import inside, nsenter_commands
-from multicast_harness._internal.engine.netns.linux.offload import compute_checksums
-from multicast_harness._internal.engine.netns.linux.sockets import announce, index_of
-from multicast_harness._internal.engine.netns.network.drivers import DriverFactory, SwitchDriver
-from multicast_harness._internal.engine.netns.network.host_helpers import HostHelpers
-from multicast_harness._internal.engine.netns.network.kernel_bonds import KernelBonds
-from multicast_harness._internal.engine.netns.network.live_ports import LivePorts
-from multicast_harness._internal.engine.netns.network.native_trees import NativeTrees
-from multicast_harness._internal.engine.netns.network.neighbours import StaticNeighbours
-from multicast_harness._internal.engine.netns.network.planned_fabric import fabric_of
-from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
-from multicast_harness._internal.engine.netns.network.storm_guards import StormGuards
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.bond import BondDriver
-from multicast_harness._internal.engine.netns.switches.bridge_start import start_snooping
-from multicast_harness._internal.engine.netns.switches.emulated import EmulatedSwitch
-from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
-from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
-from multicast_harness._internal.engine.netns.switches.vswitchd import bring_up
-from multicast_harness._internal.engine.netns.switches.vxlan import VxlanSwitch
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
@@ -63,6 +35,34 @@ from multicast_harness._internal.plan.types.model import (
     PlanSwitch,
 )
 from multicast_harness._internal.plan.types.partitions import Partition
+from ..external.ports import ExternalPort
+from ..hosts.host_state import HostStates
+from ..links.impairments import ImpairedLinks
+from ..links.partitions import Partitions
+from ..links.relay import Relay
+from ..links.veth_wiring import VethWiring
+from ..links.wiring import MakeWiring
+from ..linux.address_setup import wait_for_ipv6_addresses
+from ..linux.namespaces import inside, nsenter_commands
+from ..linux.offload import compute_checksums
+from ..linux.sockets import announce, index_of
+from ..recording.clock import Clock
+from ..switches.bond import BondDriver
+from ..switches.bridge_start import start_snooping
+from ..switches.emulated import EmulatedSwitch
+from ..switches.kernel_bridge import KernelBridge
+from ..switches.open_vswitch import OpenVSwitch
+from ..switches.vswitchd import bring_up
+from ..switches.vxlan import VxlanSwitch
+from .drivers import DriverFactory, SwitchDriver
+from .host_helpers import HostHelpers
+from .kernel_bonds import KernelBonds
+from .live_ports import LivePorts
+from .native_trees import NativeTrees
+from .neighbours import StaticNeighbours
+from .planned_fabric import fabric_of
+from .real_devices import RealDevices
+from .storm_guards import StormGuards
 
 _STACK_SOCKET = -1
 """A placeholder stream number for the groups that a host's network stack joins automatically."""

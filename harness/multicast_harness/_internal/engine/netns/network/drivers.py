@@ -7,26 +7,26 @@ from dataclasses import dataclass
 from typing import Protocol, assert_never
 
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.wiring import HOST_BRIDGE_PORT
-from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.bond import BondDriver, PatchPanel
-from multicast_harness._internal.engine.netns.switches.bridge_vlan import KernelBridgeVlan
-from multicast_harness._internal.engine.netns.switches.direct_cable import DirectCable
-from multicast_harness._internal.engine.netns.switches.emulated import EmulatedSwitch
-from multicast_harness._internal.engine.netns.switches.emulated_bridge import EmulatedBridgeVlan
-from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
-from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
-from multicast_harness._internal.engine.netns.switches.real import RealSwitchRelay
-from multicast_harness._internal.engine.netns.switches.vxlan import VxlanSwitch
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.device_names import is_cable
 from multicast_harness._internal.plan.types.model import Plan, PlanSwitch, PlanVxlan
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..external.ports import ExternalPort
+from ..links.fabric import Fabric
+from ..links.wiring import HOST_BRIDGE_PORT
+from ..recording.clock import Clock
+from ..switches.bond import BondDriver, PatchPanel
+from ..switches.bridge_vlan import KernelBridgeVlan
+from ..switches.direct_cable import DirectCable
+from ..switches.emulated import EmulatedSwitch
+from ..switches.emulated_bridge import EmulatedBridgeVlan
+from ..switches.kernel_bridge import KernelBridge
+from ..switches.open_vswitch import OpenVSwitch
+from ..switches.real import RealSwitchRelay
+from ..switches.vxlan import VxlanSwitch
+from .real_devices import RealDevices
 
 
 class SwitchDriver(Protocol):

@@ -11,17 +11,17 @@ from contextlib import AbstractContextManager
 
 from multicast_harness._internal.analysis.observations.model import UserspaceRouting
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.hosts.emulated_host import EmulatedHost
-from multicast_harness._internal.engine.netns.hosts.failover_reports import FailoverReporter
-from multicast_harness._internal.engine.netns.hosts.multicast_router import MulticastRouters
-from multicast_harness._internal.engine.netns.hosts.packet_injection import Forger
-from multicast_harness._internal.engine.netns.hosts.router import RouterQuerier
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.settings.hosts import mld_version
 from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanHost
+from ..hosts.emulated_host import EmulatedHost
+from ..hosts.failover_reports import FailoverReporter
+from ..hosts.multicast_router import MulticastRouters
+from ..hosts.packet_injection import Forger
+from ..hosts.router import RouterQuerier
+from ..linux.interfaces import interface_of
+from ..recording.clock import Clock
 
 
 class HostHelpers:

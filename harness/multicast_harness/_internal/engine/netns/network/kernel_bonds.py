@@ -12,21 +12,21 @@ from functools import partial
 
 from multicast_harness._internal.analysis.observations.model import PortState, StepExecuted
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.links.fabric import READY_LIMIT_S, Fabric
-from multicast_harness._internal.engine.netns.links.impairments import ImpairedLinks
-from multicast_harness._internal.engine.netns.links.wiring import End
-from multicast_harness._internal.engine.netns.linux.interfaces import LINK_CHANGES
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE
-from multicast_harness._internal.engine.netns.network.host_helpers import HostHelpers
-from multicast_harness._internal.engine.netns.network.port_monitor import LACP_TICK_S
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.bonds import REPORTS_EVERY_S, PlanBond, describe_failover
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from ..links.fabric import READY_LIMIT_S, Fabric
+from ..links.impairments import ImpairedLinks
+from ..links.wiring import End
+from ..linux.interfaces import LINK_CHANGES
+from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket, NotificationsLostError
+from ..linux.sockets import INTERFACE
+from ..recording.clock import Clock
+from .host_helpers import HostHelpers
+from .port_monitor import LACP_TICK_S
 
 _IDLE_POLL_S = 1.0
 """The interval at which LACP states are read. The kernel does not report every change."""

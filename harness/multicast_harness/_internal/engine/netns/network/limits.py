@@ -13,8 +13,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness._internal.engine.common.base import UnsupportedSetting
-from multicast_harness._internal.engine.netns.hosts.router import WIRE_RESPONSE_S
-from multicast_harness._internal.engine.netns.network import device_limits, relay_limits, router_limits
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
@@ -27,6 +25,8 @@ from multicast_harness._internal.plan.types.fencing import FencingKind
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, Plan, PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane, load
+from ..hosts.router import WIRE_RESPONSE_S
+from . import device_limits, relay_limits, router_limits
 
 BRIDGE_QUERY_FLOOR_S = 1.0
 """The minimum query interval and startup query interval of a Linux bridge, in seconds.

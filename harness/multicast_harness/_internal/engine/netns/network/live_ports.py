@@ -9,16 +9,6 @@ from functools import partial
 
 from multicast_harness._internal.analysis.observations.model import Remark
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.live_fabric import LiveFabric
-from multicast_harness._internal.engine.netns.linux import layers
-from multicast_harness._internal.engine.netns.linux.interfaces import LINK_CHANGES
-from multicast_harness._internal.engine.netns.linux.link_states import get_link, get_links
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket, NotificationsLostError
-from multicast_harness._internal.engine.netns.network.drivers import SwitchDriver
-from multicast_harness._internal.engine.netns.network.port_monitor import LACP_TICK_S, PortMonitor
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.resolve.device_names import is_cable
@@ -28,6 +18,16 @@ from multicast_harness._internal.plan.types.live_ports import (
     by_interface,
 )
 from multicast_harness._internal.plan.types.model import End, Plan, PlanHost
+from ..links.fabric import Fabric
+from ..links.live_fabric import LiveFabric
+from ..linux import layers
+from ..linux.interfaces import LINK_CHANGES
+from ..linux.link_states import get_link, get_links
+from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket, NotificationsLostError
+from ..recording.clock import Clock
+from .drivers import SwitchDriver
+from .port_monitor import LACP_TICK_S, PortMonitor
 
 _NEGOTIATION_LIMIT_S = 10.0
 """The time allowed for LACP at the start. A mode mismatch never converges, so the timeout is not an error."""

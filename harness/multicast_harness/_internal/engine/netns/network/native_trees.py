@@ -7,16 +7,16 @@ from collections.abc import Callable, Mapping
 
 from multicast_harness._internal.analysis.observations.model import PortState
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux import link_states
-from multicast_harness._internal.engine.netns.network.drivers import SwitchDriver
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.open_vswitch import OpenVSwitch
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.loop import Alarm, Loop
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.native_tree import NativeTree
+from ..links.fabric import Fabric
+from ..linux import link_states
+from ..recording.clock import Clock
+from ..switches.open_vswitch import OpenVSwitch
+from .drivers import SwitchDriver
 
 _POLL_S = 0.5
 _STABLE_S = 3.0

@@ -9,10 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.engine.common.host_programs import address_of
-from multicast_harness._internal.engine.netns.hosts.commands import run_commands
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.neighbour_timers import scale_neighbour_timers
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.neighbour_assumptions import with_unplanned_steps
 from multicast_harness._internal.plan.neighbours import (
@@ -25,6 +21,10 @@ from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from ..hosts.commands import run_commands
+from ..links.fabric import Fabric
+from ..linux.namespaces import inside
+from ..linux.neighbour_timers import scale_neighbour_timers
 
 
 class StaticNeighbours:

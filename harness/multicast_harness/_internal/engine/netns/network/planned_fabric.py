@@ -7,25 +7,19 @@ from __future__ import annotations
 
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.live_fabric import LiveFabric
-from multicast_harness._internal.engine.netns.links.vlan_fabric import VlanFabric
-from multicast_harness._internal.engine.netns.links.wiring import (
-    BundleSpec,
-    HostSpec,
-    LinkSpec,
-    MakeWiring,
-    SwitchSpec,
-)
-from multicast_harness._internal.engine.netns.linux.host_ipv6 import HostIPv6
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness._internal.engine.netns.network.real_devices import RealDevices
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.resolve.device_names import is_cable
 from multicast_harness._internal.plan.settings.hosts import UNSOLICITED_V2_S, UNSOLICITED_V3_S
 from multicast_harness._internal.plan.topology.next_hops import Routes
 from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..links.fabric import Fabric
+from ..links.live_fabric import LiveFabric
+from ..links.vlan_fabric import VlanFabric
+from ..links.wiring import BundleSpec, HostSpec, LinkSpec, MakeWiring, SwitchSpec
+from ..linux.host_ipv6 import HostIPv6
+from ..linux.sockets import INTERFACE_INDEX
+from .real_devices import RealDevices
 
 
 def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -> Fabric:

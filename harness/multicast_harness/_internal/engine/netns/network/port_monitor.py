@@ -10,14 +10,14 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from multicast_harness._internal.analysis.observations.model import PortState
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.links.live_fabric import LiveFabric
-from multicast_harness._internal.engine.netns.links.wiring import End
-from multicast_harness._internal.engine.netns.network.drivers import SwitchDriver
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.sockets.loop import Alarm, Loop
 from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from multicast_harness._internal.plan.types.live_ports import LivePort, PortStatus
 from multicast_harness._internal.plan.types.model import Plan
+from ..links.live_fabric import LiveFabric
+from ..links.wiring import End
+from ..recording.clock import Clock
+from .drivers import SwitchDriver
 
 LACP_TICK_S = 0.1
 """The interval at which the bonding driver runs its LACP state machines."""

@@ -10,9 +10,6 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
-from multicast_harness._internal.engine.netns.links.vlan_fabric import Lane, VlanBridge, VlanPort
-from multicast_harness._internal.engine.netns.links.wiring import BundleSpec, End
-from multicast_harness._internal.engine.netns.linux import layers
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
@@ -21,6 +18,9 @@ from multicast_harness._internal.plan.types.devices import End as PlanEnd
 from multicast_harness._internal.plan.types.live_ports import by_interface
 from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanSwitch, Port
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..links.vlan_fabric import Lane, VlanBridge, VlanPort
+from ..links.wiring import BundleSpec, End
+from ..linux import layers
 
 _OTHER_WIRING = "this backend builds only plain links and bridges"
 _TRY_VIRTUAL = "; use --backend virtual for real devices"

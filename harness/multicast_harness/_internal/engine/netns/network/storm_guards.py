@@ -15,16 +15,16 @@ from dataclasses import dataclass
 from multicast_harness._internal.analysis.observations.model import Remark
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.guest import is_guest_kernel
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.linux import matches, nft
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import HostRefusedError, LoopError
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.sockets.loop import Alarm, Loop
 from multicast_harness._internal.plan.types.model import Cast, Plan
 from multicast_harness._internal.site.ovs_commands import VSCTL
+from ..links.fabric import Fabric
+from ..linux import matches, nft
+from ..linux.namespaces import inside
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from ..recording.clock import Clock
 
 _TABLE = "storm-guard"
 _PRIORITY = -200

@@ -14,9 +14,9 @@ from contextlib import suppress
 
 from multicast_harness._internal.engine.control import addresses, messages
 from multicast_harness._internal.engine.control.messages import Message
-from multicast_harness._internal.engine.netns.linux.error_hints import refused
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.net.sockets.loop import Loop
+from ..linux.error_hints import refused
 
 _BACKLOG = 16
 _SEND_TIMEOUT_S = 1.0

@@ -8,12 +8,12 @@ from pathlib import Path
 
 from multicast_harness._internal.engine.child_process import call_in_child
 from multicast_harness._internal.engine.control.host_protection import protect_host
-from multicast_harness._internal.engine.netns.linux.userns import isolate
-from multicast_harness._internal.engine.netns.persistent.image_root import enter_image
-from multicast_harness._internal.engine.netns.workloads.installed_programs import output_of
 from multicast_harness._internal.engine.node_programs.isolation import TOOL_PATH
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets import system_calls as kernel
+from ..linux.userns import isolate
+from ..workloads.installed_programs import output_of
+from .image_root import enter_image
 
 _COMMAND = ("corosync", "-v")
 

@@ -20,20 +20,20 @@ from multicast_harness._internal.engine.common.timeline import Timeline
 from multicast_harness._internal.engine.control import addresses
 from multicast_harness._internal.engine.control.image_process import ImageProcess
 from multicast_harness._internal.engine.control.messages import Message
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.network.address_moves import move_address
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.persistent.control_connections import Answer, ControlServer
-from multicast_harness._internal.engine.netns.persistent.live_limits import check_live_plan
-from multicast_harness._internal.engine.netns.persistent.live_timeline import LiveTimeline
-from multicast_harness._internal.engine.netns.persistent.live_traffic import Deliveries, LiveTraffic
-from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
 from multicast_harness._internal.name_matching import format_names, resolve_name
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.live_steps import StepError
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from ..linux.namespaces import inside
+from ..network.address_moves import move_address
+from ..network.devices import Devices
+from ..recording.clock import Clock
+from ..workloads.traffic import Traffic
+from .control_connections import Answer, ControlServer
+from .live_limits import check_live_plan
+from .live_timeline import LiveTimeline
+from .live_traffic import Deliveries, LiveTraffic
+from .node_power import NodePower
 
 
 class LabDaemon:

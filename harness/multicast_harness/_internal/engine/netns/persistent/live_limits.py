@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.netns.network.limits import refusals
 from multicast_harness._internal.plan.live_steps import StepError
 from multicast_harness._internal.plan.types.actions import COROSYNC_ACTIONS
 from multicast_harness._internal.plan.types.model import Plan
+from ..network.limits import refusals
 
 
 def check_live_plan(built: Plan, plan: Plan, delays_hint: str, *, virtual_time: bool = False) -> None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
+from ..recording.clock import Clock
 
 MakeExecutor = Callable[[Plan], Callable[[Action], None]]
 """A factory that takes a plan and returns a function that executes one of the plan's actions."""

@@ -12,11 +12,11 @@ from typing import Any
 
 from multicast_harness._internal.analysis.observations.model import Arrived, Record, Sent
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
+from ..recording.clock import Clock
+from ..workloads.traffic import Traffic
 
 _HISTORY_LENGTH = 10
 """The number of recent datagrams per sender that are used to determine which hosts receive a stream."""

@@ -21,13 +21,13 @@ from multicast_harness._internal.engine.common.programs import (
     SignalProgram,
     StartProgram,
 )
-from multicast_harness._internal.engine.netns.persistent.live_timeline import LiveTimeline, MakeExecutor
-from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
-from multicast_harness._internal.engine.netns.persistent.supervisor import Supervisor
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import HarnessError, RuleRejectedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
+from ..recording.clock import Clock
+from .live_timeline import LiveTimeline, MakeExecutor
+from .node_power import NodePower
+from .supervisor import Supervisor
 
 
 class Lockstep:

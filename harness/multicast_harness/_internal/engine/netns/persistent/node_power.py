@@ -5,9 +5,9 @@ from __future__ import annotations
 import signal
 from functools import partial
 
-from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, ActionKind
+from .sandboxes import Sandboxes
 
 _SHUTDOWN_S = 1.5
 """The time that programs get to exit on a shutdown. The host's links stay up slightly longer."""

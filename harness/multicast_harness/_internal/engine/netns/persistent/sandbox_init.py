@@ -25,12 +25,12 @@ from multicast_harness._internal.engine.common.programs import ProgramSettings, 
 from multicast_harness._internal.engine.control.host_protection import keeping_files_hidden
 from multicast_harness._internal.engine.control.image_process import ImageProcess
 from multicast_harness._internal.engine.control.local_exec import NAMESPACE_KINDS, PAUSE_MARKER
-from multicast_harness._internal.engine.netns.linux.interfaces import bring_up_loopback
-from multicast_harness._internal.engine.netns.persistent import image_root
-from multicast_harness._internal.engine.netns.persistent.mounts import OWN_FILES, PrivateMounts
-from multicast_harness._internal.engine.netns.persistent.spawning import IGNORED_SIGNALS, spawn
 from multicast_harness._internal.engine.node_programs import isolation
 from multicast_harness._internal.net.sockets import system_calls as kernel
+from ..linux.interfaces import bring_up_loopback
+from . import image_root
+from .mounts import OWN_FILES, PrivateMounts
+from .spawning import IGNORED_SIGNALS, spawn
 
 EXIT = struct.Struct("ii")
 """An exit report: the process ID, and the exit status or the negated signal number."""

@@ -27,13 +27,13 @@ from multicast_harness._internal.engine.common.programs import (
 )
 from multicast_harness._internal.engine.control.image_process import ImageProcess
 from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.netns.persistent import sandbox_init as init
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.net.sockets import system_calls as kernel
 from multicast_harness._internal.plan.types.devices import HostFiles
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
+from . import sandbox_init as init
 
 _RESPONSE_TIMEOUT_S = 10.0
 _MESSAGE_SIZE = 1 << 16

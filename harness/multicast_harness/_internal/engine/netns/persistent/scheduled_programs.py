@@ -19,12 +19,12 @@ from multicast_harness._internal.engine.common.programs import (
     ProgramStartError,
     StartProgram,
 )
-from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
-from multicast_harness._internal.engine.netns.persistent.supervisor import Supervisor
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
 from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramOperation
+from ..recording.clock import Clock
+from .node_power import NodePower
+from .supervisor import Supervisor
 
 _STOP_LIMIT_S = 10.0
 """The time, in seconds, that a program gets to exit after SIGTERM before it is killed."""

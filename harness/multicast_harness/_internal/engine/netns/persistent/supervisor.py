@@ -24,14 +24,14 @@ from multicast_harness._internal.engine.common.programs import (
     ProgramStartError,
     StartProgram,
 )
-from multicast_harness._internal.engine.netns.persistent.node_power import NodePower
-from multicast_harness._internal.engine.netns.persistent.output import MAX_LINE_LENGTH, LineSplitter
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.plan.types.model import Action, ActionKind
 from multicast_harness._internal.secrets import redact_command
 from multicast_harness._internal.terminal import strip_controls
+from ..recording.clock import Clock
+from .node_power import NodePower
+from .output import MAX_LINE_LENGTH, LineSplitter
 
 _READ_SIZE = 1 << 16
 _MAX_DRAIN_READS = 64

@@ -9,8 +9,8 @@ from __future__ import annotations
 from multicast_harness._internal.analysis.observations.model import HostDisturbance
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.protocol_records import Journal
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.sockets.packet import Tap
+from .clock import Clock
 
 
 class LabJournal(Journal):

@@ -17,12 +17,12 @@ from multicast_harness._internal.analysis.observations.model import (
 )
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.processor_watch import StallLog
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.recording.program_watch import ProgramWatch
 from multicast_harness._internal.engine.node_programs.isolation import is_virtual_time
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, ActionKind
 from multicast_harness._internal.scenario.source.duration import format_elapsed
+from .clock import Clock
+from .program_watch import ProgramWatch
 
 _SAMPLE_PERIOD_S = 0.05
 _SAMPLE_PERIOD_PER_PROCESS_S = 0.002

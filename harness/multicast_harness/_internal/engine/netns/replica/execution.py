@@ -11,17 +11,17 @@ from dataclasses import replace
 from functools import partial
 from ipaddress import ip_address
 
-from multicast_harness._internal.engine.netns.hosts.commands import run_commands
-from multicast_harness._internal.engine.netns.linux.interfaces import find_address
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.replica.keepalived import Daemons
-from multicast_harness._internal.engine.netns.replica.trial import Observation, Trial
-from multicast_harness._internal.engine.netns.workloads.path_probes import Probes
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import HANDLE, LinuxCommand, command
+from ..hosts.commands import run_commands
+from ..linux.interfaces import find_address
+from ..linux.namespaces import inside
+from ..network.devices import Devices
+from ..recording.clock import Clock
+from ..workloads.path_probes import Probes
+from .keepalived import Daemons
+from .trial import Observation, Trial
 
 _PRINTED_HANDLE = re.compile(r"^(?:insert|add) rule .*# handle (\d+)$", re.MULTILINE)
 _DISCARD_PORT = 9

@@ -11,13 +11,13 @@ from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
-from multicast_harness._internal.engine.netns.linux.namespaces import setns
-from multicast_harness._internal.engine.netns.linux.tools import PATH
-from multicast_harness._internal.engine.netns.persistent.mounts import OWN_FILES, PrivateMounts
-from multicast_harness._internal.engine.netns.replica.vrrp_states import DaemonState, KeepalivedCheck
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets import system_calls as kernel
 from multicast_harness._internal.net.sockets.loop import Loop
+from ..linux.namespaces import setns
+from ..linux.tools import PATH
+from ..persistent.mounts import OWN_FILES, PrivateMounts
+from .vrrp_states import DaemonState, KeepalivedCheck
 
 _PRIVATE = ("/run", "/dev/shm")  # noqa: S108  replaced by private mounts
 _RESOLVER = {"/etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n"}

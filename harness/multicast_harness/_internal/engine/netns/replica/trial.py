@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.engine.netns.replica.vrrp_states import DaemonState, KeepalivedCheck
-from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from ..workloads.paths import Path
+from .vrrp_states import DaemonState, KeepalivedCheck
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

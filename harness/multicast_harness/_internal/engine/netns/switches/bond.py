@@ -11,13 +11,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.relay_bypass import connect_interfaces
-from multicast_harness._internal.engine.netns.linux import error_hints
-from multicast_harness._internal.engine.netns.linux.messages import name_field
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.nft import (
+from multicast_harness._internal.plan.types.model import PlanSwitch
+from ..links.fabric import Fabric
+from ..links.relay_bypass import connect_interfaces
+from ..linux import error_hints
+from ..linux.messages import name_field
+from ..linux.namespaces import inside
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from ..linux.nft import (
     DROP,
     NFPROTO_BRIDGE,
     Hook,
@@ -30,8 +31,7 @@ from multicast_harness._internal.engine.netns.linux.nft import (
     new_table,
     verdict,
 )
-from multicast_harness._internal.engine.netns.switches.passthrough import PassthroughSwitch
-from multicast_harness._internal.plan.types.model import PlanSwitch
+from .passthrough import PassthroughSwitch
 
 _TABLE = "bond"
 _PRIORITY = -300

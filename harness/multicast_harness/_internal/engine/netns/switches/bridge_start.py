@@ -5,8 +5,8 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable
 
-from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
 from multicast_harness._internal.net.sockets.loop import Loop
+from .kernel_bridge import KernelBridge
 
 _CLOCK_MONOTONIC_COARSE = 6
 """CLOCK_MONOTONIC_COARSE from linux/time.h, which advances once per kernel tick."""

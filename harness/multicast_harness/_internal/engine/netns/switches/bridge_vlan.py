@@ -10,20 +10,20 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
-from multicast_harness._internal.engine.netns.linux import layers
-from multicast_harness._internal.engine.netns.linux.mdb import RouterPort, parse_router_ports
-from multicast_harness._internal.engine.netns.linux.messages import mac_field
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE_INDEX
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge, parse_querier_state
 from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect, read
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.packet import Frame
 from multicast_harness._internal.net.wire.membership import Address, Query
 from multicast_harness._internal.plan.types.model import PlanSwitch
+from ..links.fabric import Fabric
+from ..links.wiring import BRIDGE
+from ..linux import layers
+from ..linux.mdb import RouterPort, parse_router_ports
+from ..linux.messages import mac_field
+from ..linux.sockets import INTERFACE_INDEX
+from ..recording.clock import Clock
+from .kernel_bridge import KernelBridge, parse_querier_state
 
 _SOURCE_MAC = slice(6, 12)
 

@@ -14,11 +14,19 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 
-from multicast_harness._internal.engine.netns.linux import error_hints
-from multicast_harness._internal.engine.netns.linux.messages import name_field
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.engine.netns.linux.nft import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter, Unregistered
+from multicast_harness._internal.net.protocols.snooping_config import (
+    PLAIN_FORWARDING,
+    ForwardingSettings,
+    Lookup,
+)
+from multicast_harness._internal.net.protocols.storm_control import PortLimit
+from ..linux import error_hints
+from ..linux.messages import name_field
+from ..linux.namespaces import inside
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from ..linux.nft import (
     DROP,
     NFPROTO_BRIDGE,
     Elements,
@@ -35,7 +43,7 @@ from multicast_harness._internal.engine.netns.linux.nft import (
     new_table,
     verdict,
 )
-from multicast_harness._internal.engine.netns.switches.forwarding import (
+from .forwarding import (
     LAYERS,
     Entry,
     LayerForwarding,
@@ -47,14 +55,6 @@ from multicast_harness._internal.engine.netns.switches.forwarding import (
     sets_of,
     storm_rules,
 )
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter, Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import (
-    PLAIN_FORWARDING,
-    ForwardingSettings,
-    Lookup,
-)
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
 
 TABLE = "asic"
 TRAP = "trap"

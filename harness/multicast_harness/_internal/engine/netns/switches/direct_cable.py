@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.netns.links.relay_bypass import Bypass
-from multicast_harness._internal.engine.netns.switches.passthrough import PassthroughSwitch
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import PlanSwitch
+from ..links.relay_bypass import Bypass
+from .passthrough import PassthroughSwitch
 
 
 class DirectCable(PassthroughSwitch):

@@ -14,12 +14,6 @@ from functools import partial
 
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.snooping_driver import SnoopingDriver
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.recording.journal import LabJournal
-from multicast_harness._internal.engine.netns.switches.data_plane import DataPlane
-from multicast_harness._internal.engine.netns.switches.forwarding import Entry
-from multicast_harness._internal.engine.netns.switches.mac_table import flush_switch_ports
 from multicast_harness._internal.net.protocols.dialect import Dialect, is_report_or_leave
 from multicast_harness._internal.net.protocols.effects import Send, SourceFilter, TableChange
 from multicast_harness._internal.net.protocols.storm_control import PortLimit
@@ -27,6 +21,12 @@ from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness._internal.net.sockets.loop import Alarm, Loop
 from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.plan.types.model import PlanSwitch
+from ..linux.namespaces import inside
+from ..recording.clock import Clock
+from ..recording.journal import LabJournal
+from .data_plane import DataPlane
+from .forwarding import Entry
+from .mac_table import flush_switch_ports
 
 
 class EmulatedSwitch(SnoopingDriver):

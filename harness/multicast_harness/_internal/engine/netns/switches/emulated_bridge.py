@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.emulated import EmulatedSwitch
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import PlanSwitch
+from ..recording.clock import Clock
+from .emulated import EmulatedSwitch
 
 _MAX_POLLS = 64
 """The maximum number of event loop polls for processing pending frames before the emulated bridge starts.

@@ -12,9 +12,19 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness._internal.engine.netns.linux import matches
-from multicast_harness._internal.engine.netns.linux.messages import name_field
-from multicast_harness._internal.engine.netns.linux.nft import (
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter, Unregistered
+from multicast_harness._internal.net.protocols.snooping_config import (
+    PLAIN_FORWARDING,
+    ForwardingSettings,
+    Lookup,
+)
+from multicast_harness._internal.net.protocols.storm_control import PortLimit
+from multicast_harness._internal.net.wire.ethernet import MAC_LENGTH, multicast_mac
+from multicast_harness._internal.net.wire.membership import Address
+from ..linux import matches
+from ..linux.messages import name_field
+from ..linux.nft import (
     ACCEPT,
     DROP,
     Base,
@@ -30,16 +40,6 @@ from multicast_harness._internal.engine.netns.linux.nft import (
     payload,
     verdict,
 )
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter, Unregistered
-from multicast_harness._internal.net.protocols.snooping_config import (
-    PLAIN_FORWARDING,
-    ForwardingSettings,
-    Lookup,
-)
-from multicast_harness._internal.net.protocols.storm_control import PortLimit
-from multicast_harness._internal.net.wire.ethernet import MAC_LENGTH, multicast_mac
-from multicast_harness._internal.net.wire.membership import Address
 
 Entry = tuple[Address, str]
 """The key of a snooping table entry: the group address and the port name."""

@@ -13,28 +13,6 @@ from functools import partial
 from ipaddress import IPv4Address, ip_address
 
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.links.fabric import Fabric
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
-from multicast_harness._internal.engine.netns.linux.mdb import (
-    RTNLGRP_MDB,
-    Member,
-    MemberTable,
-    RouterPort,
-    parse,
-    permanent_member,
-    read_lines,
-    read_mdb,
-)
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import (
-    HEADER,
-    NetlinkSocket,
-    NotificationsLostError,
-    attributes,
-)
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.recording.journal import LabJournal
-from multicast_harness._internal.engine.netns.switches.mac_table import flush_switch_ports
 from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect, never_pruned, read
 from multicast_harness._internal.net.protocols.effects import (
@@ -53,6 +31,23 @@ from multicast_harness._internal.net.sockets.packet import Frame, Tap
 from multicast_harness._internal.net.wire import membership
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PeerKind, PlanSwitch
+from ..links.fabric import Fabric
+from ..links.wiring import BRIDGE
+from ..linux.mdb import (
+    RTNLGRP_MDB,
+    Member,
+    MemberTable,
+    RouterPort,
+    parse,
+    permanent_member,
+    read_lines,
+    read_mdb,
+)
+from ..linux.namespaces import inside
+from ..linux.netlink import HEADER, NetlinkSocket, NotificationsLostError, attributes
+from ..recording.clock import Clock
+from ..recording.journal import LabJournal
+from .mac_table import flush_switch_ports
 
 _HUNDREDTHS = 100
 """The number of timer units per second in the bridge's settings.

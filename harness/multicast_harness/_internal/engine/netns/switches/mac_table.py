@@ -6,14 +6,9 @@ import socket
 import struct
 from collections.abc import Iterable
 
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import (
-    HEADER,
-    NLM_F_ACK,
-    NLM_F_REQUEST,
-    NetlinkSocket,
-)
 from multicast_harness._internal.plan.types.devices import PeerKind, Port
+from ..linux.namespaces import inside
+from ..linux.netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
 
 _RTM_SETLINK = 19
 _AF_BRIDGE = 7

@@ -14,17 +14,6 @@ from dataclasses import replace
 from ipaddress import ip_address
 
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.sockets import frames_received
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.recording.journal import LabJournal
-from multicast_harness._internal.engine.netns.switches.vswitchd import (
-    LIMIT_S,
-    VERSION_HINT,
-    BridgeSettings,
-    Vswitchd,
-)
 from multicast_harness._internal.errors import HostRefusedError
 from multicast_harness._internal.net.protocols.causes import Cause, CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect, never_pruned, read
@@ -45,6 +34,12 @@ from multicast_harness._internal.net.wire import membership
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanSwitch
 from multicast_harness._internal.plan.types.native_tree import NativeTree
+from ..links.wiring import BRIDGE
+from ..linux.namespaces import inside
+from ..linux.sockets import frames_received
+from ..recording.clock import Clock
+from ..recording.journal import LabJournal
+from .vswitchd import LIMIT_S, VERSION_HINT, BridgeSettings, Vswitchd
 
 CLOCK_STEP_S = 0.01
 """The interval for advancing the daemon's clock and reading its tables, in real seconds."""

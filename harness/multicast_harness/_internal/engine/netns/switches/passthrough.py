@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.net.wire.membership import Address
+from ..linux.netlink import NetlinkSocket
 
 
 class PassthroughSwitch:

@@ -11,13 +11,13 @@ from functools import partial
 
 from multicast_harness._internal.analysis.observations.model import HostDisturbance
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.external.ports import ExternalPort
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.passthrough import PassthroughSwitch
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.packet import PACKET_VNET_HDR, SOL_PACKET, VNET_HEADER, Tap
 from multicast_harness._internal.plan.types.model import PlanSwitch
+from ..external.ports import ExternalPort
+from ..linux.namespaces import inside
+from ..recording.clock import Clock
+from .passthrough import PassthroughSwitch
 
 
 class RealSwitchRelay(PassthroughSwitch):

@@ -24,14 +24,14 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from multicast_harness._internal.engine.netns.links.wiring import BRIDGE
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.tools import PATH
-from multicast_harness._internal.engine.netns.switches.json_rpc import JsonRpc
 from multicast_harness._internal.errors import HostError, HostRefusedError, LabError
 from multicast_harness._internal.net.sockets.system_calls import anonymous_tmpfs, memfd_create
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..links.wiring import BRIDGE
+from ..linux.namespaces import inside
+from ..linux.tools import PATH
+from .json_rpc import JsonRpc
 
 LIMIT_S = 10.0
 """The time limit, in seconds, for each step in starting Open vSwitch.

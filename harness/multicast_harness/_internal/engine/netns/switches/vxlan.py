@@ -11,11 +11,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from multicast_harness._internal.engine.netns.linux import messages
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
-from multicast_harness._internal.engine.netns.switches.passthrough import PassthroughSwitch
 from multicast_harness._internal.plan.types.model import PlanSwitch, PlanVxlan
+from ..linux import messages
+from ..linux.namespaces import inside
+from ..linux.netlink import NetlinkSocket
+from .passthrough import PassthroughSwitch
 
 _FIRST_INDEX = 100
 """The first interface index for the bridge and the VXLAN device that are created for each overlay port.

@@ -9,16 +9,16 @@ from __future__ import annotations
 from multicast_harness._internal.engine.common.host_programs import KILLED, ScheduledProgram
 from multicast_harness._internal.engine.common.paused_program import with_pauses
 from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
-from multicast_harness._internal.engine.netns.linux.interfaces import bring_up_loopback
-from multicast_harness._internal.engine.netns.linux.sockets import overflows
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness._internal.net.sockets.driver import Driver
 from multicast_harness._internal.net.sockets.groups import InterfaceSelector
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.packet import grow_buffer
 from multicast_harness._internal.net.wire.membership import Address
+from ..linux.interfaces import bring_up_loopback
+from ..linux.sockets import overflows
+from ..network.devices import Devices
+from ..recording.clock import Clock
 
 _FAILED = 1
 _INTERRUPTS = 2

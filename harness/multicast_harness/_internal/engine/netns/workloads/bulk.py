@@ -14,13 +14,13 @@ from random import Random
 from multicast_harness._internal.analysis.observations.model import Remark
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.rate_queue import BulkFrames
-from multicast_harness._internal.engine.netns.links.relay import Relay
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.workloads.traffic import Enter
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.bulk import FRAME_BITS, PACKET_BYTES, PlanBulk
 from multicast_harness._internal.plan.types.impairment import format_bandwidth
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from ..links.relay import Relay
+from ..recording.clock import Clock
+from .traffic import Enter
 
 _TCP_HEADERS, _TCP_TIMESTAMPS, _UDP_HEADERS = 40, 12, 28
 _SEGMENTS_PER_WRITE = 2

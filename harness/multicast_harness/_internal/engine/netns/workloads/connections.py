@@ -9,14 +9,14 @@ from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness._internal.analysis.observations.connection_log import connections_record
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.workloads.neighbour_faults import find_neighbour_faults
-from multicast_harness._internal.engine.netns.workloads.path_probes import Probes
-from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.protocols.firewall.packet import VRRP
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.connections import PlanConnections
 from multicast_harness._internal.plan.types.model import ExpectConnections, Plan
+from ..recording.clock import Clock
+from .neighbour_faults import find_neighbour_faults
+from .path_probes import Probes
+from .paths import Path
 
 _PROTOCOLS = {"tcp": socket.IPPROTO_TCP, "udp": socket.IPPROTO_UDP, "vrrp": VRRP}
 _UNSPECIFIED: dict[int, IPv4Address | IPv6Address] = {4: IPv4Address(0), 6: IPv6Address(0)}

@@ -18,10 +18,6 @@ from functools import cached_property
 
 from multicast_harness._internal.analysis.observations.model import Remark
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.switches.kernel_bridge import KernelBridge
-from multicast_harness._internal.engine.netns.workloads.traffic import Traffic
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.settings.hosts import (
     LearningCertainty,
@@ -41,6 +37,10 @@ from multicast_harness._internal.plan.types.model import (
     PlanSwitch,
     Port,
 )
+from ..network.devices import Devices
+from ..recording.clock import Clock
+from ..switches.kernel_bridge import KernelBridge
+from .traffic import Traffic
 
 _LIMIT_S = 10.0
 _MIN_REPORT_WAIT_S = 0.1

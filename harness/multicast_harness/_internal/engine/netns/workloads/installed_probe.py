@@ -21,12 +21,12 @@ from multicast_harness._internal.engine.common.host_programs import ProgramRole,
 from multicast_harness._internal.engine.common.priority import run_below_lab
 from multicast_harness._internal.engine.common.probe_programs import KINDS, installed_program
 from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
-from multicast_harness._internal.engine.netns.workloads.probe_process import SandboxAccess, ToolProcess
 from multicast_harness._internal.net.protocols.probes.program import OutputLine, ProgramExited
 from multicast_harness._internal.net.sockets.loop import Loop
+from ..network.devices import Devices
+from ..recording.clock import Clock
+from .probe_output import ToolOutput
+from .probe_process import SandboxAccess, ToolProcess
 
 EXIT_TIMEOUT_S = 3.0
 """How long an interrupted program may take to exit before it is killed."""

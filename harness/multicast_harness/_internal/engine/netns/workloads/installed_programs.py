@@ -10,13 +10,13 @@ import subprocess
 
 from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram
 from multicast_harness._internal.engine.common.probe_programs import KINDS, installed_program
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
-from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE
-from multicast_harness._internal.engine.netns.workloads.probe_process import SETPRIV, find
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.tools import PlanTool
+from ..linux.interfaces import interface_of
+from ..linux.sockets import INTERFACE
+from .probe_process import SETPRIV, find
 
 _VERSION_TIMEOUT_S = 5.0
 

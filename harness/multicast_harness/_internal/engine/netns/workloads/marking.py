@@ -5,11 +5,11 @@ from __future__ import annotations
 import socket
 from collections.abc import Iterator
 
-from multicast_harness._internal.engine.netns.linux import nft
-from multicast_harness._internal.engine.netns.linux.netlink import NETLINK_NETFILTER, NetlinkSocket
-from multicast_harness._internal.engine.netns.workloads.traffic import Enter
 from multicast_harness._internal.plan.types.model import Cast, Plan
 from multicast_harness._internal.plan.types.tools import PlanTool
+from ..linux import nft
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from .traffic import Enter
 
 _TABLE, _CHAIN = "lab-dscp", "output"
 _FAMILIES = {4: 2, 6: 10}

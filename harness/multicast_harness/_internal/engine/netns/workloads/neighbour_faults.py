@@ -8,12 +8,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from ipaddress import ip_address
 
 from multicast_harness._internal.analysis.observations.model import NeighbourFault
-from multicast_harness._internal.engine.netns.linux.interfaces import all_addresses
-from multicast_harness._internal.engine.netns.linux.namespaces import inside
-from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.sockets.rtnetlink import dump, parse_attributes
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan
+from ..linux.interfaces import all_addresses
+from ..linux.namespaces import inside
+from .paths import Path
 
 _RTM_NEWNEIGH, _RTM_GETNEIGH = 28, 30
 _NEIGHBOUR_BODY = struct.Struct("=B7xH2x")

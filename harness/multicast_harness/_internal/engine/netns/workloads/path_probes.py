@@ -13,10 +13,10 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from itertools import count, groupby
 from typing import TypeVar
 
-from multicast_harness._internal.engine.netns.linux.interfaces import find_address
-from multicast_harness._internal.engine.netns.linux.namespaces import switching_namespaces
-from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.net.sockets.loop import Loop
+from ..linux.interfaces import find_address
+from ..linux.namespaces import switching_namespaces
+from .paths import Path
 
 _Address = IPv4Address | IPv6Address
 _Key = tuple[str, _Address, int, int]

@@ -17,13 +17,13 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from multicast_harness._internal.engine.netns.hosts.commands import find_tool
-from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
-from multicast_harness._internal.engine.netns.linux.tools import PATH
 from multicast_harness._internal.engine.node_programs import isolation
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import pidfd_open, pidfd_send_signal
+from ..hosts.commands import find_tool
+from ..linux.error_hints import SystemCallError
+from ..linux.tools import PATH
 
 SETPRIV = "setpriv"
 _READ_SIZE = 1 << 16

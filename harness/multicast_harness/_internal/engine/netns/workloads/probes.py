@@ -21,16 +21,6 @@ from multicast_harness._internal.engine.common.corosync_log import reject_reques
 from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram, address_of
 from multicast_harness._internal.engine.common.probe_programs import KINDS, programs_of
 from multicast_harness._internal.engine.common.probe_records import HostToolRecorder, ToolRecords
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
-from multicast_harness._internal.engine.netns.linux.sockets import (
-    allow_sources,
-    announce,
-)
-from multicast_harness._internal.engine.netns.network.devices import Devices
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.workloads.builtin_probe import BuiltinProbe
-from multicast_harness._internal.engine.netns.workloads.installed_probe import EXIT_TIMEOUT_S, InstalledProbe
-from multicast_harness._internal.engine.netns.workloads.installed_programs import scheduled_command_line
 from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
 from multicast_harness._internal.net.sockets.groups import InterfaceSelector, change_membership
 from multicast_harness._internal.net.sockets.loop import Loop
@@ -42,6 +32,13 @@ from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import has_quorum_device
+from ..linux.interfaces import interface_of
+from ..linux.sockets import allow_sources, announce
+from ..network.devices import Devices
+from ..recording.clock import Clock
+from .builtin_probe import BuiltinProbe
+from .installed_probe import EXIT_TIMEOUT_S, InstalledProbe
+from .installed_programs import scheduled_command_line
 
 _BIND_TIMEOUT_S = 20.0
 """How long an installed server may take to open its port on a busy host."""

@@ -11,9 +11,6 @@ from contextlib import AbstractContextManager
 from functools import partial
 
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.linux.interfaces import interface_of
-from multicast_harness._internal.engine.netns.recording.clock import Clock
-from multicast_harness._internal.engine.netns.recording.journal import LabJournal
 from multicast_harness._internal.net.protocols.dialect import read
 from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness._internal.net.sockets.loop import Loop
@@ -22,6 +19,9 @@ from multicast_harness._internal.net.wire.ethernet import is_addressed_to
 from multicast_harness._internal.net.wire.membership import Query
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from ..linux.interfaces import interface_of
+from ..recording.clock import Clock
+from ..recording.journal import LabJournal
 
 
 class QuerySniffers:

@@ -11,12 +11,12 @@ import socket
 from collections.abc import Container
 from typing import NamedTuple
 
-from multicast_harness._internal.engine.netns.linux.sockets import open_portless_sender, open_sender
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.sockets.groups import Target, sockaddr
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.devices import targets_bond_member
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanHost, PlanStream
+from ..linux.sockets import open_portless_sender, open_sender
 
 NO_ADDRESS = errno.errorcode[errno.EADDRNOTAVAIL]
 _TRAFFIC_CLASS = {4: (socket.IPPROTO_IP, socket.IP_TOS), 6: (socket.IPPROTO_IPV6, socket.IPV6_TCLASS)}

@@ -25,9 +25,17 @@ from typing import Protocol
 from multicast_harness._internal.analysis.observations.membership import INTERFACE_CHANGED
 from multicast_harness._internal.analysis.observations.model import Arrived, HostDisturbance, Membership, Sent
 from multicast_harness._internal.engine.common.base import Emit
-from multicast_harness._internal.engine.netns.linux.error_hints import SystemCallError
-from multicast_harness._internal.engine.netns.linux.interfaces import find_address, interface_of
-from multicast_harness._internal.engine.netns.linux.sockets import (
+from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
+from multicast_harness._internal.net.sockets.groups import InterfaceSelector
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.packet import newly_dropped
+from multicast_harness._internal.net.wire import probe
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
+from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
+from ..linux.error_hints import SystemCallError
+from ..linux.interfaces import find_address, interface_of
+from ..linux.sockets import (
     PORTLESS_HEADER,
     allow_memberships,
     allow_sources,
@@ -41,17 +49,9 @@ from multicast_harness._internal.engine.netns.linux.sockets import (
     payload_at,
     portless_payload,
 )
-from multicast_harness._internal.engine.netns.recording.clock import Clock, to_microseconds
-from multicast_harness._internal.engine.netns.workloads.batch_receive import BatchReader
-from multicast_harness._internal.engine.netns.workloads.stream_senders import NO_ADDRESS, StreamSenders
-from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PER_SOCKET
-from multicast_harness._internal.net.sockets.groups import InterfaceSelector
-from multicast_harness._internal.net.sockets.loop import Loop
-from multicast_harness._internal.net.sockets.packet import newly_dropped
-from multicast_harness._internal.net.wire import probe
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
-from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
+from ..recording.clock import Clock, to_microseconds
+from .batch_receive import BatchReader
+from .stream_senders import NO_ADDRESS, StreamSenders
 
 _SO_MEMINFO = 55
 _SENDS_BETWEEN_READS = 8

@@ -12,24 +12,14 @@ from contextlib import suppress
 from functools import lru_cache
 from ipaddress import ip_address
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import (
-    AUTHENTICATION_SERVERS,
-    BUILT_IN,
-    DEFINITION,
-    REFERENCE,
-    Impact,
-    Rule,
-)
-from multicast_harness._internal.ingest.configs.base.setting_effects import RULES
-from multicast_harness._internal.ingest.configs.base.setting_effects.common import GATEWAY_GROUP
-from multicast_harness._internal.ingest.configs.base.setting_effects.exceptions import DESCRIPTIONS
-from multicast_harness._internal.ingest.configs.base.setting_effects.filters import (
-    PORT_AUTHENTICATION,
-    SOURCE_VALIDATION,
-)
-from multicast_harness._internal.ingest.configs.base.setting_effects.management import MANAGEMENT_BLOCK
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from .line_coverage import Clause, LineCoverage, LineStatus
+from .line_rules import AUTHENTICATION_SERVERS, BUILT_IN, DEFINITION, REFERENCE, Impact, Rule
+from .setting_effects import RULES
+from .setting_effects.common import GATEWAY_GROUP
+from .setting_effects.exceptions import DESCRIPTIONS
+from .setting_effects.filters import PORT_AUTHENTICATION, SOURCE_VALIDATION
+from .setting_effects.management import MANAGEMENT_BLOCK
 
 _NEGATION = re.compile(r"^(?:no|undo|default) ")
 _GLOBAL = re.compile(

@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from .line_rules import Impact
 
 _MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
 """Matches the configuration keywords of IGMP settings and traffic filters."""

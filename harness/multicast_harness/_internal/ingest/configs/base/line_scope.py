@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Rule
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device, vlan_subject
 from multicast_harness._internal.site.names import find_port
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from .classify import rule_for
+from .line_coverage import Clause, LineCoverage
+from .line_rules import Rule
 
 _VLAN_INTERFACE = re.compile(r"interface (?:vlan|ve)|interfaces (?:irb|vlan) unit", re.IGNORECASE)
 _VLAN_LIST = re.compile(r"\bvlan(?:-list)? (\d[\d,-]*)$")

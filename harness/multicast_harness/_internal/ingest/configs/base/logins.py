@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from enum import Enum, auto
 
-from multicast_harness._internal.ingest.configs.base.classify import is_negated, login_filter
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
+from .classify import is_negated, login_filter
+from .line_coverage import Clause
 
 
 class LoginRole(Enum):

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import islice
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device
+from .line_coverage import LineCoverage
 
 FRAME_HEADER = 18
 """The size of the Ethernet header and checksum, in bytes (IEEE 802.3 clause 3).

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.configs.linux.commands import split_commands
+from .commands import split_commands
 
 _TOOLS = frozenset({"ip", "bridge", "tc"})
 _VERBS = frozenset({"add", "append", "prepend", "replace"})

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
+from ..base.line_coverage import LineCoverage
 
 _ENABLES_IPV6 = re.compile(
     r"\s*(?:iface \S+ inet6 (?:dhcp|auto)\b|(?:dhcp6|accept-ra): *(?:true|yes)|\[ipv6]method=(?:auto|dhcp)"

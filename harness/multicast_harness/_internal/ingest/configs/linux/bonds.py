@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
 from multicast_harness._internal.site.devices import Settings, Value
 from multicast_harness._internal.site.host_settings.defaults import is_default
 from multicast_harness._internal.site.host_settings.table import BOND_MODES, BOND_OPTIONS, Option, ValueType
+from .bridge_settings import parse_unsigned
 
 _TIME = re.compile(r"(?P<number>\d{1,6}(?:\.\d+)?) ?(?P<unit>m?s|m?sec|)")
 _SYNONYMS = {"num_unsol_na": "num_grat_arp", "peer_notify_delay": "peer_notif_delay"}

@@ -17,12 +17,6 @@ from html import escape
 from pathlib import Path
 
 from multicast_harness._internal.errors import Problem, ScenarioError
-from multicast_harness._internal.ingest.configs.base.line_coverage import (
-    Clause,
-    LineCoverage,
-)
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.links import Host
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.scenario.cluster_config import cluster_conf, corosync_conf
@@ -31,6 +25,9 @@ from multicast_harness._internal.scenario.cluster_config.gaps import NOT_MODELLE
 from multicast_harness._internal.scenario.cluster_config.sections import Section, parse
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, HEADER, Use, find_key
+from ..base.line_coverage import Clause, LineCoverage
+from ..base.line_rules import Impact
+from .links import Host
 
 _FILE = Path("cluster")
 _DECLARATION = re.compile(r"<\?xml[^>]{0,200}>")

@@ -12,23 +12,15 @@ import re
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
-    parse_boolean,
-    parse_bridge_setting,
-    parse_port_setting,
-    parse_unsigned,
-)
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import PEER_PORT, Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.ovs_settings import parse_vsctl_command
-from multicast_harness._internal.ingest.configs.linux.shared_rules import bridge_option, mac_address, route
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    DEFAULT,
-    add_command_route,
-)
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.devices import Settings, StaticGroup, Tunnel, state
+from ..base.line_coverage import LineStatus, worst_status
+from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
+from .decisions import harmless_if, used_if
+from .links import PEER_PORT, Host, Kind, Link
+from .ovs_settings import parse_vsctl_command
+from .shared_rules import bridge_option, mac_address, route
+from .static_routes import DEFAULT, add_command_route
 
 _HARMLESS = re.compile(
     r"(?:true|:|exit 0|sleep [\d.]+s?|(?:logger|echo|printf)(?: [^>`$]*)?|modprobe (?:8021q|bonding|bridge)"

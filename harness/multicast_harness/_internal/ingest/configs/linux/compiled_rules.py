@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 from zlib import crc32
 
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import Problem, SourceLine
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6
+from .proxmox.files import Problem, SourceLine
 
 CHAINS = {"in": "INPUT", "out": "OUTPUT", "forward": "FORWARD"}
 TOOLS = {4: "iptables", 6: "ip6tables"}

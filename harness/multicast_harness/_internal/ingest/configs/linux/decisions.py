@@ -10,14 +10,10 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import (
-    LineCoverage,
-    LineStatus,
-    worst_status,
-)
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage, LineStatus, worst_status
+from ..base.line_rules import Impact
+from .option_effects import rule_for
 
 UNKNOWN_TEXT = "this text is not part of a known host configuration"
 OTHER_HOST = "this line belongs to another host"

@@ -11,9 +11,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.linux.decisions import COMMAND_WORDS, UNKNOWN_COMMAND
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from ..base.line_coverage import LineCoverage
+from .decisions import COMMAND_WORDS, UNKNOWN_COMMAND
 
 _NAME = re.compile(
     r"^(?:#+|=+>|:+|\*+|-+)? ?"

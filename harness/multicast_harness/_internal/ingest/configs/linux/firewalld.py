@@ -13,25 +13,11 @@ from dataclasses import replace
 from ipaddress import ip_network
 from itertools import product
 
-from multicast_harness._internal.ingest.configs.linux import firewalld_names as stock
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
-    ESTABLISHED,
-    INVALID,
-    CompiledFirewall,
-    CompiledRule,
-    Match,
-    Setting,
-    icmp_match,
-)
-from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
-    MAIN_FILE,
-    ConfigFile,
-    Element,
-    InvalidFileError,
-    parse_file,
-)
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import Problem, SourceLine
-from multicast_harness._internal.ingest.configs.linux.proxmox.names import PROTOCOL_NUMBERS, SERVICE_PORTS
+from . import firewalld_names as stock
+from .compiled_rules import ESTABLISHED, INVALID, CompiledFirewall, CompiledRule, Match, Setting, icmp_match
+from .firewalld_files import MAIN_FILE, ConfigFile, Element, InvalidFileError, parse_file
+from .proxmox.files import Problem, SourceLine
+from .proxmox.names import PROTOCOL_NUMBERS, SERVICE_PORTS
 
 _ROOTS = {"zones": "zone", "services": "service", "ipsets": "ipset", "policies": "policy"}
 _TARGETS = {"": False, "default": False, "ACCEPT": True, "DROP": False, "REJECT": False, "%%REJECT%%": False}

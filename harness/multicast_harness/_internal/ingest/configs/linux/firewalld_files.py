@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple, NoReturn
 from xml.parsers import expat
 
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import SourceLine
+from .proxmox.files import SourceLine
 
 MAIN_FILE = "firewalld.conf"
 UNREADABLE = "unreadable"

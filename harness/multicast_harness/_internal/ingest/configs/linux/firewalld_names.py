@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.linux.proxmox.names import ICMP_NAMES
+from .proxmox.names import ICMP_NAMES
 
 _SERVICES = """
 amqp=tcp/5672 amqps=tcp/5671 bacula=tcp/9101-9103 bacula-client=tcp/9102 bareos-filedaemon=tcp/9102

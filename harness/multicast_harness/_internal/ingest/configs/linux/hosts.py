@@ -6,23 +6,15 @@ import re
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.linux import (
-    ifcfg,
-    ifupdown,
-    keyfiles,
-    netplan,
-    networkd,
-    nmcli,
-    ovs,
-)
-from multicast_harness._internal.ingest.configs.linux.cluster import read_cman, read_corosync
-from multicast_harness._internal.ingest.configs.linux.decisions import OTHER_HOST, UNKNOWN_TEXT
-from multicast_harness._internal.ingest.configs.linux.file_splitting import split_host_files
-from multicast_harness._internal.ingest.configs.linux.links import Host, finish
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device
+from ..base.line_coverage import LineCoverage
+from ..base.platform import Platform
+from . import ifcfg, ifupdown, keyfiles, netplan, networkd, nmcli, ovs
+from .cluster import read_cman, read_corosync
+from .decisions import OTHER_HOST, UNKNOWN_TEXT
+from .file_splitting import split_host_files
+from .links import Host, finish
 
 _READERS: dict[str, Callable[[Host, Sequence[Line]], None]] = {
     "linux-ifupdown": ifupdown.read,

@@ -13,29 +13,14 @@ import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
-    parse_boolean,
-    parse_unsigned,
-)
-from multicast_harness._internal.ingest.configs.linux.decisions import used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.ovs_settings import (
-    parse_assignments,
-    parse_vsctl_command,
-)
-from multicast_harness._internal.ingest.configs.linux.shared_rules import (
-    bond_option,
-    bridge_option,
-    bridge_setting,
-    mac_address,
-    parse_vlan_list,
-)
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    DEFAULT,
-    add_route,
-)
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineStatus, worst_status
+from .bridge_settings import parse_boolean, parse_unsigned
+from .decisions import used_if
+from .links import Host, Kind, Link
+from .ovs_settings import parse_assignments, parse_vsctl_command
+from .shared_rules import bond_option, bridge_option, bridge_setting, mac_address, parse_vlan_list
+from .static_routes import DEFAULT, add_route
 
 _NAME = re.compile(r"ifcfg-(?P<name>[\w.:@-]*[\w@])")
 _SETTING = re.compile(

@@ -9,23 +9,16 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.commands import parse_command_line as take_command
-from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_TEXT, used_if
-from multicast_harness._internal.ingest.configs.linux.ifupdown_options import (
-    Stanza,
-    is_multicast_option,
-    parse_option,
-)
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    DEFAULT,
-    add_route,
-)
-from multicast_harness._internal.ingest.configs.linux.templates import expand_templates
-from multicast_harness._internal.ingest.configs.syntax.continuation_lines import join_continuations
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2, TOOL_CHOICES, Tool
+from ..base.line_coverage import LineStatus
+from ..syntax.continuation_lines import join_continuations
+from .commands import parse_command_line as take_command
+from .decisions import UNKNOWN_TEXT, used_if
+from .ifupdown_options import Stanza, is_multicast_option, parse_option
+from .links import Host, Kind, Link
+from .static_routes import DEFAULT, add_route
+from .templates import expand_templates
 
 _BEGINS = re.compile(
     r"^(?:iface|auto|allow-[\w-]+|mapping|rename|template|vlan|source|source-directory|no-auto-down|no-scripts)$"

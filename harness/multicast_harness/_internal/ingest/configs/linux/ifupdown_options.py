@@ -10,27 +10,16 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
-    parse_boolean,
-    parse_bridge_setting,
-    parse_port_setting,
-    parse_unsigned,
-)
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import OVS, Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.ovs_settings import parse_assignments
-from multicast_harness._internal.ingest.configs.linux.ovs_settings import (
-    parse_vsctl_command as take_ovs_command,
-)
-from multicast_harness._internal.ingest.configs.linux.shared_rules import (
-    bond_option,
-    bridge_option,
-    mac_address,
-)
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS, PORT_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import Tool
+from ..base.line_coverage import LineStatus
+from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
+from .decisions import harmless_if, used_if
+from .links import OVS, Host, Kind, Link
+from .ovs_settings import parse_assignments
+from .ovs_settings import parse_vsctl_command as take_ovs_command
+from .shared_rules import bond_option, bridge_option, mac_address
 
 _HARMLESS = re.compile(
     r"dns-[\w-]+|gateway|metric|network|broadcast|hostname|client|vendor|leasetime|leasehours|accept-ra|autoconf"

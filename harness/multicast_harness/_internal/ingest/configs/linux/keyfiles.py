@@ -9,14 +9,15 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterable, Iterator, Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
-    parse_boolean,
-    parse_unsigned,
-)
-from multicast_harness._internal.ingest.configs.linux.decisions import used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.shared_rules import (
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS
+from multicast_harness._internal.site.host_settings.tools import Tool
+from ..base.line_coverage import LineStatus, worst_status
+from ..syntax.ini import Entry, Section, sections
+from .bridge_settings import parse_boolean, parse_unsigned
+from .decisions import used_if
+from .links import Host, Kind, Link
+from .shared_rules import (
     bond_option,
     bridge_option,
     bridge_setting,
@@ -25,15 +26,7 @@ from multicast_harness._internal.ingest.configs.linux.shared_rules import (
     route,
     tunnel_setting,
 )
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    DEFAULT,
-    add_route,
-    network_manager_metric,
-)
-from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section, sections
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Tool
+from .static_routes import DEFAULT, add_route, network_manager_metric
 
 KINDS = {
     "bridge": Kind.BRIDGE,

@@ -15,8 +15,6 @@ from enum import Enum
 from functools import cached_property, lru_cache
 from ipaddress import IPv4Network, IPv6Network, ip_interface
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.linux.decisions import Decision
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import (
@@ -34,6 +32,8 @@ from multicast_harness._internal.site.devices import (
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface, HostNetwork, HostRoute
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from ..base.line_coverage import LineCoverage, LineStatus
+from .decisions import Decision
 
 OVS = "openvswitch"
 PEER_PORT = "peer_port"

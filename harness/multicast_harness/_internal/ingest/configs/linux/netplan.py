@@ -13,27 +13,19 @@ from ipaddress import ip_address
 from pathlib import Path
 
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
-from multicast_harness._internal.ingest.configs.linux.decisions import Decision, harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.shared_rules import (
-    bridge_option,
-    mac_address,
-    named_bond_option,
-    route,
-)
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    DEFAULT,
-    add_route,
-)
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.scenario.source import node as tree
 from multicast_harness._internal.scenario.source.reader import parse
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import Tool
+from ..base.line_coverage import LineStatus
+from ..base.line_rules import Impact
+from .bridge_settings import parse_boolean, parse_unsigned
+from .decisions import Decision, harmless_if, used_if
+from .links import Host, Kind, Link
+from .shared_rules import bridge_option, mac_address, named_bond_option, route
+from .static_routes import DEFAULT, add_route
 
 _KINDS = {
     "bridges": Kind.BRIDGE,

@@ -9,33 +9,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
-    parse_boolean,
-    parse_bridge_setting,
-    parse_port_setting,
-    parse_unsigned,
-)
-from multicast_harness._internal.ingest.configs.linux.decisions import Decision, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
-from multicast_harness._internal.ingest.configs.linux.shared_rules import (
-    bridge_option,
-    bridge_setting,
-    mac_address,
-    named_bond_option,
-    route,
-    tunnel_setting,
-)
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    DEFAULT,
-    add_route,
-)
-from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section, sections
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import StaticGroup
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, BRIDGE_OPTIONS, PORT_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import Tool
+from ..base.line_coverage import LineStatus, worst_status
+from ..syntax.ini import Entry, Section, sections
+from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
+from .decisions import Decision, used_if
+from .links import Host, Kind, Link
+from .option_effects import rule_for
+from .shared_rules import bridge_option, bridge_setting, mac_address, named_bond_option, route, tunnel_setting
+from .static_routes import DEFAULT, add_route
 
 _KINDS = {
     "bridge": Kind.BRIDGE,

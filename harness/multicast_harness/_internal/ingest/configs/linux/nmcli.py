@@ -9,18 +9,14 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if
-from multicast_harness._internal.ingest.configs.linux.keyfiles import KINDS, read_files
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link, address
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    DEFAULT,
-    add_route,
-    network_manager_metric,
-)
-from multicast_harness._internal.ingest.configs.syntax.ini import Entry, Section
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineStatus
+from ..syntax.ini import Entry, Section
+from .bridge_settings import parse_unsigned
+from .decisions import harmless_if
+from .keyfiles import KINDS, read_files
+from .links import Host, Kind, Link, address
+from .static_routes import DEFAULT, add_route, network_manager_metric
 
 _SETTING = re.compile(r"^(?P<section>[a-z0-9][\w-]*)\.(?P<key>[\w-]+): *(?P<value>.*)$")
 _STATE = re.compile(r"^(?P<key>(?:GENERAL|IP[46])\.[A-Z0-9-]+)(?:\[\d+\])?: *(?P<value>.*)$")

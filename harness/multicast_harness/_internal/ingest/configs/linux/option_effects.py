@@ -8,7 +8,7 @@ it is harmless.
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
+from ..base.line_rules import Effect, Impact, Rule
 
 _ON = r"(?:yes|true|on|1)"
 _OFF = r"(?:no|false|off|0)"

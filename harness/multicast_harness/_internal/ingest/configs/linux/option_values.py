@@ -12,8 +12,8 @@ from collections.abc import Callable, Iterator
 from ipaddress import ip_address
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
+from .bridge_settings import parse_boolean
 
 _Check = Callable[[str], object]
 _MAX_U32 = (1 << 32) - 1

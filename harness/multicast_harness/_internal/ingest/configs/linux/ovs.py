@@ -10,13 +10,13 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import OVS, Host, Kind, Link
-from multicast_harness._internal.ingest.configs.linux.ovs_settings import can_affect_traffic, parse_column
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Tunnel
+from ..base.line_coverage import LineStatus
+from .bridge_settings import parse_unsigned
+from .decisions import harmless_if, used_if
+from .links import OVS, Host, Kind, Link
+from .ovs_settings import can_affect_traffic, parse_column
 
 _NAMED = re.compile(r'^\s*(?P<what>Bridge|Port|Interface) "?(?P<name>[^"\s]+)"?$')
 _COLUMN = re.compile(r"^\s*(?P<key>[a-z_]+) *: ?(?P<value>.*)$")

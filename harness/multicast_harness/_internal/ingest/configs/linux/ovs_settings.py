@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus, worst_status
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_boolean, parse_unsigned
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.site.devices import Settings
+from ..base.line_coverage import LineStatus, worst_status
+from .bridge_settings import parse_boolean, parse_unsigned
+from .decisions import harmless_if
+from .links import Host, Kind, Link
 
 _OTHER = {
     "mcast-snooping-aging-time": "membership_interval",

@@ -22,25 +22,20 @@ from multicast_harness._internal.facts.hosts import (
     RouteTable,
     RoutingRule,
 )
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
-    parse_port_setting,
-    parse_unsigned,
-)
-from multicast_harness._internal.ingest.configs.linux.commands import parse_bridge_pair
-from multicast_harness._internal.ingest.configs.linux.decisions import used_if
-from multicast_harness._internal.ingest.configs.linux.links import DOWN, Host, Kind, finish
-from multicast_harness._internal.ingest.configs.linux.shared_rules import bond_option, route
-from multicast_harness._internal.ingest.configs.linux.static_routes import (
-    add_route,
-)
 from multicast_harness._internal.ingest.outputs.base.records import Record, number_of, text_of
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import GROUPS
 from multicast_harness._internal.site.devices import Device, StaticGroup, Tunnel
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS, HostNetwork, is_for_guests
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID
+from ..base.line_coverage import LineCoverage, LineStatus
+from ..base.platform import Platform
+from .bridge_settings import parse_port_setting, parse_unsigned
+from .commands import parse_bridge_pair
+from .decisions import used_if
+from .links import DOWN, Host, Kind, finish
+from .shared_rules import bond_option, route
+from .static_routes import add_route
 
 RUNNING_STATE = Platform(
     name="running-state", title="running state (iproute2)", read=lambda _ledger, _device: None, marks=()

@@ -11,18 +11,14 @@ import re
 from collections.abc import Mapping
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.linux.bonds import parse_bond_setting
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import (
-    parse_boolean,
-    parse_bridge_setting,
-    parse_unsigned,
-)
-from multicast_harness._internal.ingest.configs.linux.decisions import harmless_if, used_if
-from multicast_harness._internal.ingest.configs.linux.links import Host, Link
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import Tool
+from ..base.line_coverage import LineStatus
+from .bonds import parse_bond_setting
+from .bridge_settings import parse_boolean, parse_bridge_setting, parse_unsigned
+from .decisions import harmless_if, used_if
+from .links import Host, Link
 
 _HARMLESS_BOND = re.compile(
     r"ad(?:actor)?sys(?:tem)?prio(?:rity)?=.*|usecarrier=(?:1|yes|on)"

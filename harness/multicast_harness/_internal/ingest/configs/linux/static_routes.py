@@ -11,10 +11,10 @@ from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
-from multicast_harness._internal.ingest.configs.linux.links import Host, Kind, Link
 from multicast_harness._internal.site.hosts import HostRoute
+from ..base.line_coverage import LineCoverage
+from .bridge_settings import parse_unsigned
+from .links import Host, Kind, Link
 
 DEFAULT = "default"
 _MAIN_TABLE = frozenset({"", "0", "254", "main"})

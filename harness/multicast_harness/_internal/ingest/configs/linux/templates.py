@@ -12,8 +12,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage
 
 _FOR = re.compile(r"^\s*% ?for (?P<names>\w+(?: ?, ?\w+)*) in (?P<what>.{1,400}?)\s*:?$")
 _RANGE = re.compile(r"range\( ?(\d{1,7}) ?(?:, ?(\d{1,7}) ?)?\)")

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from multicast_harness._internal.ingest.configs.switches.interfaces import is_address, is_group
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
+from ..syntax.clauses import Statement
+from .interfaces import is_address, is_group
 
 _PROTOCOLS = {"igmp": {"igmp", "ip", "2"}, "UDP": {"udp", "ip", "17"}}
 """The protocols that a cluster needs, each with the access list keywords that match it."""

@@ -13,14 +13,9 @@ from dataclasses import dataclass, field, replace
 from ipaddress import IPv4Address, IPv4Network
 from itertools import product
 
-from multicast_harness._internal.ingest.configs.switches.setting_index import (
-    CISCO_LIKE,
-    COMWARE,
-    Setting,
-    SettingIndex,
-)
 from multicast_harness._internal.site.access_lists import matches_everything
 from multicast_harness._internal.site.devices import AclEntry
+from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
 
 _HEAD = re.compile(
     r'(?:ip access-list(?: standard| extended)?|access-list ip) "?(?P<name>[^\s"]+)"?'

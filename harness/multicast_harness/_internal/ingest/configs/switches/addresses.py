@@ -10,11 +10,11 @@ import re
 from collections.abc import Sequence
 from ipaddress import IPv4Interface
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
 from multicast_harness._internal.site.devices import Device, RoutedInterface
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.line_coverage import LineCoverage
+from ..base.line_rules import Impact
+from ..syntax.clauses import Statement
 
 _VLAN_INTERFACE = re.compile(r"(?:vl(?:an(?:-interface|if)?)?|ve|irb)[ .]?(\d{1,4})(?: \d+)?", re.IGNORECASE)
 _SECONDARY = frozenset({"secondary", "sub"})

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
-from multicast_harness._internal.ingest.configs.switches.interfaces import add_to_lag
-from multicast_harness._internal.ingest.configs.switches.setting_index import (
-    CISCO_LIKE,
-    COMWARE,
-    SettingIndex,
-)
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.ports import parse_port_list
+from ..base.transcribed import PortFeature
+from .interfaces import add_to_lag
+from .setting_index import CISCO_LIKE, COMWARE, SettingIndex
 
 _MEMBER_MODE = r"(?:channel-group|port-channel) \d+(?: force)?(?: mode (?P<mode>\w+).*)?"
 _PORT_MODE = r"(?:switchport mode|port link-type) (.+)"

@@ -10,18 +10,6 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.base import ports
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.switches import interfaces
-from multicast_harness._internal.ingest.configs.switches.addresses import interface_vlan
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
-from multicast_harness._internal.ingest.configs.syntax.sections import (
-    Grammar,
-    read_each,
-    read_heading,
-    sections,
-)
 from multicast_harness._internal.site.devices import (
     Device,
     Groups,
@@ -32,6 +20,13 @@ from multicast_harness._internal.site.devices import (
     vlan_subject,
 )
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base import ports
+from ..base.line_coverage import LineCoverage
+from ..base.platform import Platform
+from ..syntax.clauses import Statement, about
+from ..syntax.sections import Grammar, read_each, read_heading, sections
+from . import interfaces
+from .addresses import interface_vlan
 
 _GRAMMAR = Grammar(
     heads=re.compile(

@@ -13,17 +13,6 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base import ports
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.switches import interfaces
-from multicast_harness._internal.ingest.configs.switches.access_lists import access_lists, dropped_protocol
-from multicast_harness._internal.ingest.configs.switches.addresses import interface_vlan
-from multicast_harness._internal.ingest.configs.syntax.blocks import statements, walk_statements
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
-from multicast_harness._internal.ingest.configs.syntax.sections import read_each
-from multicast_harness._internal.ingest.configs.syntax.templates import expand_templates
 from multicast_harness._internal.site.devices import (
     Device,
     Groups,
@@ -34,6 +23,17 @@ from multicast_harness._internal.site.devices import (
     vlan_subject,
 )
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base import ports
+from ..base.line_coverage import LineCoverage
+from ..base.line_rules import Impact
+from ..base.platform import Platform
+from ..syntax.blocks import statements, walk_statements
+from ..syntax.clauses import Statement, about
+from ..syntax.sections import read_each
+from ..syntax.templates import expand_templates
+from . import interfaces
+from .access_lists import access_lists, dropped_protocol
+from .addresses import interface_vlan
 
 _LAG = re.compile(r"^port-?channel ?(\d+)$", re.IGNORECASE)
 _LAGS = {"cisco-ios": "Port-channel", "cisco-nxos": "port-channel"}

@@ -10,15 +10,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
-from multicast_harness._internal.ingest.configs.switches.cisco import read_statements
-from multicast_harness._internal.ingest.configs.switches.interfaces import parse_name
-from multicast_harness._internal.ingest.configs.syntax.blocks import statements
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
 from multicast_harness._internal.site.devices import Device, Groups, State
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.line_coverage import LineCoverage
+from ..base.line_rules import Impact
+from ..base.platform import FRAME_HEADER, Platform
+from ..syntax.blocks import statements
+from ..syntax.clauses import Statement
+from .cisco import read_statements
+from .interfaces import parse_name
 
 _FILTERING = ("bridge", "multicast", "filtering")
 _LOOKUPS: dict[tuple[str, ...], str] = {

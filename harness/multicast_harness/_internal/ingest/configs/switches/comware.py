@@ -9,20 +9,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import (
-    SECOND_CONFIGURATION,
-    LineCoverage,
-    topic_of_keyword,
-)
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
-from multicast_harness._internal.ingest.configs.switches import interfaces
-from multicast_harness._internal.ingest.configs.switches.comware_ports import (
-    parse_interface_list,
-    read_interface,
-)
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement
-from multicast_harness._internal.ingest.configs.syntax.comware_views import views
 from multicast_harness._internal.site.devices import (
     Device,
     Feature,
@@ -31,6 +17,13 @@ from multicast_harness._internal.site.devices import (
     state,
 )
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.line_coverage import SECOND_CONFIGURATION, LineCoverage, topic_of_keyword
+from ..base.line_rules import Impact
+from ..base.platform import FRAME_HEADER, Platform
+from ..syntax.clauses import Statement
+from ..syntax.comware_views import views
+from . import interfaces
+from .comware_ports import parse_interface_list, read_interface
 
 _QUERIER: dict[tuple[str, ...], str] = {
     ("query-interval",): "interval",

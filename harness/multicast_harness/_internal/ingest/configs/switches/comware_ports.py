@@ -9,18 +9,6 @@ import re
 from collections.abc import Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.ports import expand_port_range
-from multicast_harness._internal.ingest.configs.switches.addresses import (
-    interface_vlan,
-    parse_address_command,
-)
-from multicast_harness._internal.ingest.configs.switches.interfaces import (
-    parse_integer,
-    parse_numeric_setting,
-    parse_routed_command,
-)
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
 from multicast_harness._internal.site.devices import (
     Device,
     Groups,
@@ -30,6 +18,11 @@ from multicast_harness._internal.site.devices import (
     StaticGroup,
 )
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from ..base.line_coverage import LineCoverage
+from ..base.ports import expand_port_range
+from ..syntax.clauses import Statement, about
+from .addresses import interface_vlan, parse_address_command
+from .interfaces import parse_integer, parse_numeric_setting, parse_routed_command
 
 _LAG = re.compile(r"^(?:bridge-aggregation|route-aggregation|eth-trunk)\d+$", re.IGNORECASE)
 _LAYER3_INTERFACE = re.compile(

@@ -11,19 +11,6 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.configs.base import ports
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
-from multicast_harness._internal.ingest.configs.switches import interfaces
-from multicast_harness._internal.ingest.configs.switches.addresses import interface_vlan, store_if_routed
-from multicast_harness._internal.ingest.configs.syntax.blocks import walk_statements
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
-from multicast_harness._internal.ingest.configs.syntax.sections import (
-    Grammar,
-    read_each,
-    read_heading,
-    sections,
-)
 from multicast_harness._internal.site.devices import (
     Device,
     Groups,
@@ -35,6 +22,14 @@ from multicast_harness._internal.site.devices import (
 )
 from multicast_harness._internal.site.switchports import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base import ports
+from ..base.line_coverage import LineCoverage
+from ..base.platform import FRAME_HEADER, Platform
+from ..syntax.blocks import walk_statements
+from ..syntax.clauses import Statement, about
+from ..syntax.sections import Grammar, read_each, read_heading, sections
+from . import interfaces
+from .addresses import interface_vlan, store_if_routed
 
 _GRAMMAR = Grammar(
     heads=re.compile(

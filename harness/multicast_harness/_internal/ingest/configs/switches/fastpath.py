@@ -17,20 +17,6 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base import ports
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.platform import FRAME_HEADER, Platform
-from multicast_harness._internal.ingest.configs.switches import interfaces
-from multicast_harness._internal.ingest.configs.switches.addresses import interface_vlan, read_management
-from multicast_harness._internal.ingest.configs.switches.fastpath_snooping import parse_snooping
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
-from multicast_harness._internal.ingest.configs.syntax.sections import (
-    Grammar,
-    read_each,
-    read_heading,
-    sections,
-)
 from multicast_harness._internal.site.devices import (
     Device,
     Feature,
@@ -41,6 +27,15 @@ from multicast_harness._internal.site.devices import (
     state,
 )
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from ..base import ports
+from ..base.line_coverage import LineCoverage
+from ..base.line_rules import Impact
+from ..base.platform import FRAME_HEADER, Platform
+from ..syntax.clauses import Statement, about
+from ..syntax.sections import Grammar, read_each, read_heading, sections
+from . import interfaces
+from .addresses import interface_vlan, read_management
+from .fastpath_snooping import parse_snooping
 
 _GRAMMAR = Grammar(heads=re.compile(r"vlan database$|interface \S|hostname "), comments="!", by_exit=True)
 _HEADING = re.compile(

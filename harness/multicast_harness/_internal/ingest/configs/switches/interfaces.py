@@ -10,10 +10,6 @@ import re
 from collections.abc import Iterable, Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.ports import format_port_list
-from multicast_harness._internal.ingest.configs.switches.addresses import parse_address, parse_address_command
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, about
 from multicast_harness._internal.site.devices import (
     Device,
     Groups,
@@ -25,6 +21,10 @@ from multicast_harness._internal.site.devices import (
     vlan_subject,
 )
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
+from ..base.line_coverage import LineCoverage
+from ..base.ports import format_port_list
+from ..syntax.clauses import Statement, about
+from .addresses import parse_address, parse_address_command
 
 _ADDRESS = re.compile(r"[\da-f:]{0,40}:[\da-f:.]{0,40}|\d{1,3}(?:\.\d{1,3}){3}", re.IGNORECASE)
 _ALLOW_ALL = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})

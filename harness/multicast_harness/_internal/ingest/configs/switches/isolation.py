@@ -4,21 +4,13 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
-from multicast_harness._internal.ingest.configs.switches.cisco import (
-    full_interface_name,
-    lag_name,
-    listed_interfaces,
-)
-from multicast_harness._internal.ingest.configs.switches.setting_index import (
-    CISCO_LIKE,
-    Setting,
-    SettingIndex,
-)
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.line_rules import Impact
+from ..base.ports import parse_port_list
+from ..base.transcribed import PortFeature
+from .cisco import full_interface_name, lag_name, listed_interfaces
+from .setting_index import CISCO_LIKE, Setting, SettingIndex
 
 _PROTECTED = (
     r"switchport (?:protected(?:-port| (?P<number>\d))?|isolated)|protected-port"

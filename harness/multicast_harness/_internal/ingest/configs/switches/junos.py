@@ -11,18 +11,15 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import (
-    LineCoverage,
-    LineStatus,
-)
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.switches.junos_groups import range_members, resolve
-from multicast_harness._internal.ingest.configs.switches.junos_ports import read_interfaces
-from multicast_harness._internal.ingest.configs.switches.junos_protocols import read_protocols
-from multicast_harness._internal.ingest.configs.switches.junos_vlans import VlanIndex, read_vlans
-from multicast_harness._internal.ingest.configs.syntax.junos_paths import tree
-from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node, classify_lines
 from multicast_harness._internal.site.devices import Device, State, vlan_subject
+from ..base.line_coverage import LineCoverage, LineStatus
+from ..base.platform import Platform
+from ..syntax.junos_paths import tree
+from ..syntax.junos_tree import Node, classify_lines
+from .junos_groups import range_members, resolve
+from .junos_ports import read_interfaces
+from .junos_protocols import read_protocols
+from .junos_vlans import VlanIndex, read_vlans
 
 _PORT = re.compile(r"(?:ge|xe|et|fe|mge)-\d+/\d+/\d+(?::\d+)?|(?:ae|reth)\d+")
 _UNIT_REFERENCE = re.compile(

@@ -15,8 +15,8 @@ from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from itertools import product
 
-from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..syntax.junos_tree import Node
 
 _MAX_LOOKUPS = 1_000_000
 """The maximum number of lookup steps for expanding Junos configuration groups and interface ranges.

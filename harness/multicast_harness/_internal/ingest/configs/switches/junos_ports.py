@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.switches.addresses import add_address, parse_address
-from multicast_harness._internal.ingest.configs.switches.junos_vlans import VlanIndex
-from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from ..syntax.junos_tree import Node
+from .addresses import add_address, parse_address
+from .junos_vlans import VlanIndex
 
 _LAYER3_INTERFACE = re.compile(
     r"^(?:irb|vlan|lo\d|fxp\d|em\d|me\d|vme|st\d|gr-|ip-|lt-|sp-|vt-|pp\d|dl\d|jsrv|vtep)"

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.switches.junos_vlans import VlanIndex
-from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
 from multicast_harness._internal.site.devices import (
     Device,
     Feature,
@@ -15,6 +13,8 @@ from multicast_harness._internal.site.devices import (
     State,
     StaticGroup,
 )
+from ..syntax.junos_tree import Node
+from .junos_vlans import VlanIndex
 
 _INTERFACE = re.compile(r"^[a-z][\w-]*[\d/]*\.\d+$")
 _TIMERS = {

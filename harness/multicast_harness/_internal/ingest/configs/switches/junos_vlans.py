@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..syntax.junos_tree import Node
 
 
 @dataclass(slots=True, kw_only=True)

@@ -11,17 +11,13 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
-from multicast_harness._internal.ingest.configs.switches.acl_entries import (
-    AccessList,
-    switch_rule,
-    with_final_action,
-)
-from multicast_harness._internal.ingest.configs.switches.setting_index import Setting, SettingIndex
 from multicast_harness._internal.site.access_lists import MULTICAST
 from multicast_harness._internal.site.devices import AclEntry, VlanFilter
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.ports import parse_port_list
+from .acl_entries import AccessList, switch_rule, with_final_action
+from .setting_index import Setting, SettingIndex
 
 _VLAN_ACL = {
     "aos-cx": r"apply access-list ip (\S+) (?:in|out)",

@@ -8,18 +8,6 @@ from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Network, summarize_address_range
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
-from multicast_harness._internal.ingest.configs.switches.acl_entries import (
-    AccessList,
-    with_final_action,
-)
-from multicast_harness._internal.ingest.configs.switches.setting_index import (
-    CISCO_LIKE,
-    COMWARE,
-    Setting,
-    SettingIndex,
-)
 from multicast_harness._internal.site.access_lists import denied_groups
 from multicast_harness._internal.site.devices import (
     AclEntry,
@@ -29,6 +17,10 @@ from multicast_harness._internal.site.devices import (
     StormLimit,
     VlanFilter,
 )
+from ..base.line_rules import Impact
+from ..base.transcribed import PortFeature
+from .acl_entries import AccessList, with_final_action
+from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
 
 _LEVEL = r"(?P<level>\d{1,12}(?:\.\d{1,3})?)(?P<factor>[kmg])?"
 _UNIT = r"(?P<unit>pps|k?bps|percent|rate)"

@@ -4,25 +4,21 @@ has run.
 
 from __future__ import annotations
 
-from multicast_harness._internal.ingest.configs.base.classify import virtual_address
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
-from multicast_harness._internal.ingest.configs.switches.acl_entries import read_access_lists
-from multicast_harness._internal.ingest.configs.switches.addresses import has_options
-from multicast_harness._internal.ingest.configs.switches.aggregation import read_aggregation
-from multicast_harness._internal.ingest.configs.switches.isolation import read_isolation
-from multicast_harness._internal.ingest.configs.switches.partial_features import read_partial_features
-from multicast_harness._internal.ingest.configs.switches.port_filters import read_filters
-from multicast_harness._internal.ingest.configs.switches.setting_index import (
-    CISCO_LIKE,
-    Setting,
-    SettingIndex,
-)
-from multicast_harness._internal.ingest.configs.switches.source_lines import record_source_lines
-from multicast_harness._internal.ingest.configs.switches.spanning_tree.parser import read_spanning_tree
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
 from multicast_harness._internal.site.switchports import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from ..base.classify import virtual_address
+from ..base.line_coverage import LineCoverage
+from ..base.transcribed import PortFeature
+from .acl_entries import read_access_lists
+from .addresses import has_options
+from .aggregation import read_aggregation
+from .isolation import read_isolation
+from .partial_features import read_partial_features
+from .port_filters import read_filters
+from .setting_index import CISCO_LIKE, Setting, SettingIndex
+from .source_lines import record_source_lines
+from .spanning_tree.parser import read_spanning_tree
 
 _ASSUMED_STATE = "assumed_state"
 """The key in ``lines`` that marks an interface which is down only because it lacks ``no shutdown``."""

@@ -10,15 +10,6 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.platform import Platform
-from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
-from multicast_harness._internal.ingest.configs.linux.bridge_settings import parse_unsigned
-from multicast_harness._internal.ingest.configs.switches.addresses import add_address, parse_address
-from multicast_harness._internal.ingest.configs.switches.routeros_lines import account_for_lines
-from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import Row, Tables, tables
-from multicast_harness._internal.ingest.configs.switches.routeros_vlans import apply_bridge_settings
 from multicast_harness._internal.site.devices import (
     Bridge,
     Device,
@@ -34,6 +25,15 @@ from multicast_harness._internal.site.devices import (
 )
 from multicast_harness._internal.site.tree_settings import INHERITED, Edge, TreeProtocol, TreeSettings
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
+from ..base.line_coverage import LineCoverage
+from ..base.platform import Platform
+from ..linux.bonds import bond_mode
+from ..linux.bridge_settings import parse_unsigned
+from .addresses import add_address, parse_address
+from .routeros_lines import account_for_lines
+from .routeros_lists import InterfaceLists
+from .routeros_tables import Row, Tables, tables
+from .routeros_vlans import apply_bridge_settings
 
 _ABOUT = re.compile(
     r"^#\s*(?:.{0,40} by RouterOS (?P<by>\d[\w.]*)|version: (?P<version>\d[\w.]*)"

@@ -9,8 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.configs.switches import routeros_tables
-from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
 from multicast_harness._internal.ingest.outputs.base.networks import canonical_network
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     Condition,
@@ -38,6 +36,8 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
     UnsupportedRuleError,
     loops,
 )
+from . import routeros_tables
+from .routeros_lists import InterfaceLists
 
 FILTER_MENUS = {
     "ip firewall filter": ("ip", "filter"),

@@ -9,19 +9,14 @@ from __future__ import annotations
 import re
 from ipaddress import IPv4Interface
 
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import (
-    Clause,
-    LineCoverage,
-    LineStatus,
-    topic_of_keyword,
-)
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.switches.addresses import parse_address
-from multicast_harness._internal.ingest.configs.switches.routeros_lists import InterfaceLists
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import Row, Tables
 from multicast_harness._internal.site.devices import Device, vlan_subject
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.classify import rule_for
+from ..base.line_coverage import Clause, LineCoverage, LineStatus, topic_of_keyword
+from ..base.line_rules import Impact
+from .addresses import parse_address
+from .routeros_lists import InterfaceLists
+from .routeros_tables import Row, Tables
 
 _ALWAYS, _EVERYTHING = "comment|disabled", ".*"
 _SYNTAX = {

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import Row, Tables
+from .routeros_tables import Row, Tables
 
 _EVERY_INTERFACE = ("all", "static")
 _MAX_DEPTH = 10

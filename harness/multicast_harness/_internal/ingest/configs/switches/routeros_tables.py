@@ -12,8 +12,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import SECOND_CONFIGURATION, LineCoverage
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import SECOND_CONFIGURATION, LineCoverage
 
 PROMPT = re.compile(r"^\[[^\]@\s]+@[^\]]{1,80}\] ?(?P<menu>/?[\w /-]{0,80})> ?(?P<command>.*)$")
 _VERBS = frozenset({"add", "set", "remove", "disable", "enable", "unset", "print", "export", "move", "edit"})

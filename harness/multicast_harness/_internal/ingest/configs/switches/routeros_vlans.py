@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from copy import deepcopy
 
-from multicast_harness._internal.ingest.configs.switches.interfaces import add_ports
-from multicast_harness._internal.ingest.configs.switches.routeros_tables import Tables
 from multicast_harness._internal.site.devices import Bridge, Device, Settings, State
 from multicast_harness._internal.site.vlan_ranges import vlans
+from .interfaces import add_ports
+from .routeros_tables import Tables
 
 _QUERIER_SETTINGS = {
     "igmp_version": "version",

@@ -11,12 +11,12 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.configs.base import transcribed
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
+from ..base import transcribed
+from ..base.line_coverage import Clause, LineCoverage
+from ..base.line_rules import Impact
+from ..base.transcribed import PortFeature
 
 CISCO_LIKE = frozenset({"cisco-ios", "cisco-nxos", "arista-eos"})
 COMWARE = frozenset({"comware", "comware-5"})

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
-from multicast_harness._internal.ingest.configs.switches.setting_index import SettingIndex
 from multicast_harness._internal.site.devices import Device
+from ..base.line_coverage import LineStatus
+from .setting_index import SettingIndex
 
 _STATE = r"shutdown|disable|enable"
 _PORT_KEYS = {

@@ -10,9 +10,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, record
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from ..base.line_coverage import LineCoverage
+from .clauses import Statement, record
 
 _BANNER = re.compile(
     r"^\s*(?:set )?banner\s+(?:(?:motd|login|exec|incoming|prompt-timeout|lcd)(?:\s+|$))?(?P<mark>\S.*)?$"

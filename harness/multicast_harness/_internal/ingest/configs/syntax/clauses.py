@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage
 
 _ACCESS_LIST_ENTRY = re.compile(r"(?:(?:seq(?:uence)? )?\d+ )?(?:permit|deny|remark)\b")
 _MAX_CONTEXT = 8

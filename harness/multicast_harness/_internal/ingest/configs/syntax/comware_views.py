@@ -12,10 +12,10 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.syntax.blocks import nest
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, record
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage
+from .blocks import nest
+from .clauses import Statement, record
 
 _PROMPT = re.compile(r"^[<\[][~*]?(?P<where>[A-Za-z][\w./:~-]{0,80})[>\]] ?(?P<command>.*)$")
 _VIEW = re.compile(

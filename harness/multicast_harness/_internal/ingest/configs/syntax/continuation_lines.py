@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage
 
 _ENCODED = r"(?=[A-Za-z+/]*\d)[A-Za-z0-9+/]{40,}"
 _ENDS_ENCODED = re.compile(rf"(?:^|[ \"]){_ENCODED}$")

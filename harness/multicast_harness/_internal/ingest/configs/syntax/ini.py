@@ -9,9 +9,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.syntax.continuation_lines import join_continuations
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage
+from .continuation_lines import join_continuations
 
 _REMARK = re.compile(r"\s[#;]\s*[A-Za-z]")
 _FREE = frozenset({"id", "description"})

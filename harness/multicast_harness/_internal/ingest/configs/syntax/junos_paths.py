@@ -12,9 +12,9 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import SECOND_CONFIGURATION, LineCoverage
-from multicast_harness._internal.ingest.configs.syntax.junos_tree import Node
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import SECOND_CONFIGURATION, LineCoverage
+from .junos_tree import Node
 
 _BANNER = re.compile(r"^(?:\{[\w:.-]+\})?\s*\[edit(?P<path>(?: [^\[\]]*)?)\]$")
 _ROLE = re.compile(r"^\{[\w-]+(?::[\w-]+)?\}$")

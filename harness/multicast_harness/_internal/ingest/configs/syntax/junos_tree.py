@@ -10,8 +10,8 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage, LineStatus
 
 _SINGLE = re.compile(
     r"host-name|version|description|mtu|vlan-id|l3-interface|routing-interface|native-vlan-id|port-mode"

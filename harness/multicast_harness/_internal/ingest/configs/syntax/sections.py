@@ -16,11 +16,11 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
 
-from multicast_harness._internal.ingest.configs.base.classify import rule_for
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, record
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
 from multicast_harness._internal.site.devices import Device
+from ..base.classify import rule_for
+from ..base.line_coverage import Clause, LineCoverage
+from .clauses import Statement, record
 
 _MODE = re.compile(
     r"^(?:\([\w. -]{1,40}\) ?|[A-Za-z][\w. -]{0,40})\((?P<mode>[\w/ .:,-]{1,40})\) ?# ?(?P<command>.*)$"

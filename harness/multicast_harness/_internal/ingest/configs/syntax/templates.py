@@ -11,11 +11,11 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
-from multicast_harness._internal.ingest.configs.base.line_rules import Impact
-from multicast_harness._internal.ingest.configs.syntax.blocks import parse_statement, walk_statements
-from multicast_harness._internal.ingest.configs.syntax.clauses import Statement, record
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.line_coverage import LineCoverage
+from ..base.line_rules import Impact
+from .blocks import parse_statement, walk_statements
+from .clauses import Statement, record
 
 _DEFINITION = re.compile(r"(?:template|port-profile(?: type \S+)?|interface profile) (\S+)")
 _REFERENCE = re.compile(r"(?:source template|inherit port-profile|profile) (\S+)")

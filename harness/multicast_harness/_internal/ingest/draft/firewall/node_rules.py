@@ -13,9 +13,6 @@ from itertools import pairwise
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.facts.firewall import FRONT_ENDS
-from multicast_harness._internal.ingest.draft.evidence import HostRules
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import PROXMOX, listing_of
-from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.ingest.outputs.firewall.guest_chains import guest_chain_lines
 from multicast_harness._internal.net.protocols.firewall.conditions import (
     Field,
@@ -35,6 +32,9 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.firewall import IP_TOOLS, Table, may_drop
 from multicast_harness._internal.site.names import source_device
+from ..evidence import HostRules
+from ..model import DraftNode
+from .rule_texts import PROXMOX, listing_of
 
 _MAX_QUOTED = 160
 _OTHER = "other0"

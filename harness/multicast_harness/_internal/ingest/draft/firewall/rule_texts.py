@@ -13,7 +13,6 @@ from functools import lru_cache
 from itertools import takewhile, zip_longest
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.evidence import HostRules, ParsedOutput, lines_from
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import (
     HIDDEN_INTERFACE,
@@ -30,6 +29,7 @@ from multicast_harness._internal.ingest.outputs.firewall.listings import (
 )
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import table_lines
 from multicast_harness._internal.site.firewall import ListedRule, Listing
+from ..evidence import HostRules, ParsedOutput, lines_from
 
 PROXMOX = "pve-firewall"
 UNSUPPORTED_RULE = "# unsupported rule:"

@@ -16,17 +16,6 @@ from multicast_harness._internal.assumptions import (
     AssumptionTopic,
 )
 from multicast_harness._internal.ingest.configs.linux.links import OVS, vlan_list
-from multicast_harness._internal.ingest.draft.bonds import bond
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.settings import unconsumed_settings
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, ipv4_addresses
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import (
-    VLAN_QUERIER_KEYS,
-    has_vlan_filter,
-    is_transparent,
-    snoops_per_vlan,
-)
-from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.site.devices import (
     STANDARD_MTU,
     Bridge,
@@ -35,6 +24,12 @@ from multicast_harness._internal.site.devices import (
     State,
 )
 from multicast_harness._internal.site.host_settings.defaults import bond_mode, resolve_bond
+from ..bonds import bond
+from ..model import DraftNode
+from .path import HostPath
+from .settings import unconsumed_settings
+from .uplinks import Uplink, ipv4_addresses
+from .vlan_bridges import VLAN_QUERIER_KEYS, has_vlan_filter, is_transparent, snoops_per_vlan
 
 _CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _ADDRESS = r"addr(?:ess(?:es)?)?\d*\b|netmask|prefix|\d\.\d+/\d"

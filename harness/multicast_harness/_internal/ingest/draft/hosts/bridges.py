@@ -8,9 +8,9 @@ import re
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from multicast_harness._internal.site.devices import STANDARD_MTU, Bridge, Settings, State
+from ..model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
+from .uplinks import Uplink
 
 _SECONDS = {
     "query_interval": "query_interval",

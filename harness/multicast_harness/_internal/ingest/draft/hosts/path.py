@@ -10,12 +10,12 @@ from functools import cached_property
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.linux.links import PEER_PORT
-from multicast_harness._internal.ingest.draft.hosts.unparsed_lines import quote_host_line, unparsed_lines
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Bridge
 from multicast_harness._internal.site.hosts import HostInterface
+from ..redaction import redacted_lines
+from .unparsed_lines import quote_host_line, unparsed_lines
+from .uplinks import Uplink
 
 _DECLARATION = r"^\s*(?:iface |Name ?=|DEVICE=|(?:connection\.)?interface-name|Bridge |Port )"
 _MAX_SEARCHED = 1000

@@ -12,10 +12,10 @@ from dataclasses import replace
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink, uplink_at
-from multicast_harness._internal.ingest.draft.model import Draft, DraftNode
 from multicast_harness._internal.site.names import match_device_name
+from ..model import Draft, DraftNode
+from .path import HostPath
+from .uplinks import Uplink, uplink_at
 
 _MEMBERSHIPS = "net.ipv4.igmp_max_memberships"
 _DEFAULT_MEMBERSHIPS = 20

@@ -16,15 +16,6 @@ from multicast_harness._internal.ingest.configs.base.line_rules import Selector
 from multicast_harness._internal.ingest.configs.linux.ifupdown_options import is_multicast_option
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.bonds import bond
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.uplinks import Uplink
-from multicast_harness._internal.ingest.draft.hosts.vlan_bridges import (
-    has_vlan_filter,
-    host_bridge,
-    snoops_per_vlan,
-)
-from multicast_harness._internal.ingest.draft.model import DraftNode
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import (
     Bridge,
@@ -44,6 +35,11 @@ from multicast_harness._internal.site.host_settings.defaults import (
 )
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, FAILOVER_OPTIONS
 from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings, tool_doubts
+from ..bonds import bond
+from ..model import DraftNode
+from .path import HostPath
+from .uplinks import Uplink
+from .vlan_bridges import has_vlan_filter, host_bridge, snoops_per_vlan
 
 _LIKE_THE_MODEL: Mapping[str, Collection[Value]] = {
     "hash_max": range(512, 1 << 32),

@@ -8,8 +8,8 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
 from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
 from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_STOCK_FOLDER
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..redaction import redacted_lines
 
 _SUBJECTS = {INCLUDES_STOCK_FOLDER: "stock-include", UNKNOWN_ZONE: "zone"}
 _MAX_QUOTED = 160

@@ -17,17 +17,17 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.ingest.configs.linux.links import OVS
-from multicast_harness._internal.ingest.draft.hosts.bridges import bridge_settings, scenario_bridge_name
-from multicast_harness._internal.ingest.draft.hosts.path import HostPath
-from multicast_harness._internal.ingest.draft.hosts.uplinks import sibling_uplinks
-from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
-from multicast_harness._internal.ingest.draft.switches.entries import vlan_keys
-from multicast_harness._internal.ingest.draft.switches.static_ports import restrict_to_devices
 from multicast_harness._internal.site.devices import Bridge, Feature, Port, State
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan, vlan_set
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, MAX_AGE_S
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from ..model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
+from ..switches.entries import vlan_keys
+from ..switches.static_ports import restrict_to_devices
+from .bridges import bridge_settings, scenario_bridge_name
+from .path import HostPath
+from .uplinks import sibling_uplinks
 
 _Entry = dict[str, ScenarioValue]
 VLAN_QUERIER_KEYS = {"interval": "query_interval", "version": "igmp_version"} | {

@@ -12,10 +12,10 @@ import re
 from collections.abc import Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.draft.evidence import ParsedOutput, lines_from
-from multicast_harness._internal.ingest.draft.neighbours.details import MAC
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.neighbours import Neighbour
+from ..evidence import ParsedOutput, lines_from
+from .details import MAC
 
 _TITLES = {
     "name": r"SysName|SYS-NAME|System Name|Rem Host Name|Neighbor Dev(?:ice)?|IDENTITY",

@@ -6,9 +6,9 @@ import re
 from pathlib import Path
 
 from multicast_harness._internal.errors import ScenarioError
-from multicast_harness._internal.ingest.draft.evidence import Evidence
 from multicast_harness._internal.ingest.outputs.base.records import Record, child, text_of
 from multicast_harness._internal.scenario import source as yaml
+from ..evidence import Evidence
 
 MARK = re.compile(r"^topology:[ \t]*(?:#.*)?$(?s:.*?)^ +(?:nodes|links):", re.MULTILINE)
 

@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from multicast_harness._internal.ingest.draft.evidence import ParsedOutput, lines_from
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.neighbours import Neighbour
+from ..evidence import ParsedOutput, lines_from
 
 BEGINS = re.compile(
     r"^ ?(?:LLDP neighbors:$|LLDP Neighbor Information:|Local Intf: |Chassis id: |Device[ -]ID: ?\S"

@@ -7,10 +7,10 @@ from dataclasses import replace
 
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.traffic import LldpNeighbour
-from multicast_harness._internal.ingest.draft.outputs import LEGEND, parse_outputs, stated_cabling
 from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput, Section
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.neighbours import Neighbour
+from ..outputs import LEGEND, parse_outputs, stated_cabling
 
 
 def add_neighbours(reading: ParsedOutput, lines: Sequence[Line], host: str) -> ParsedOutput:

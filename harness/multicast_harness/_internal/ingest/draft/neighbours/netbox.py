@@ -9,8 +9,8 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.ingest.draft.evidence import Evidence
 from multicast_harness._internal.ingest.outputs.base.records import Record, child, records, text_of
+from ..evidence import Evidence
 
 _HEADING = re.compile(
     r"\A\s*+(?:.*+\n){0,20}?(?P<row>(?=.*[,;|\t])(?:.*[,;|\t])?[\"' ]*"

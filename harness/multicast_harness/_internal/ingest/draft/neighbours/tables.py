@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
-from multicast_harness._internal.ingest.draft.evidence import ParsedOutput, lines_from
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.neighbours import Neighbour
+from ..evidence import ParsedOutput, lines_from
 
 _CISCO = re.compile(r"^ ?Device[ -]ID +(?P<port>Local Int\w+) +H\S+")
 _ARISTA = re.compile(r"^ ?Port +Neighbor Device ID +Neighbor Port ID")

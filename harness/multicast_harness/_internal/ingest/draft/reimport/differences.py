@@ -12,17 +12,11 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.draft.firewall.rule_texts import UNSUPPORTED_RULE
-from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
-from multicast_harness._internal.ingest.draft.reimport.yaml_edit import normalized
-from multicast_harness._internal.ingest.draft.text import (
-    HOST_BRIDGE_PROFILES,
-    format_flow,
-    interface_data,
-    link_data,
-    node_data,
-)
 from multicast_harness._internal.scenario.cluster_config.redaction import without_secrets
+from ..firewall.rule_texts import UNSUPPORTED_RULE
+from ..model import Draft, DraftLink, DraftNode, DraftSwitch
+from ..text import HOST_BRIDGE_PROFILES, format_flow, interface_data, link_data, node_data
+from .yaml_edit import normalized
 
 Data = Mapping[str, Any]
 _FORMER_UNSUPPORTED_RULE = "# not known here:"

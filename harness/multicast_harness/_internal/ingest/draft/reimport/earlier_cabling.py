@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.draft.attachment_points import AttachmentPoint, in_vlan
-from multicast_harness._internal.ingest.draft.model import NodeCable
 from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.descriptions import Certainty
+from ..attachment_points import AttachmentPoint, in_vlan
+from ..model import NodeCable
 
 
 def node_cables(places: Sequence[AttachmentPoint], ends: Sequence[tuple[str, str]]) -> Iterator[NodeCable]:

@@ -18,8 +18,8 @@ from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.site.names import base_name
+from ..redaction import redacted_lines
 
 _HEADING = "# The lines below let mcast import recognise your edits. Do not change them."
 _LINE = re.compile(r"^[ \t]*# imported ([0-9a-f]{8}):((?: [0-9a-f]{8})+)[ \t]*(?:\n|\Z)", re.MULTILINE)

@@ -14,8 +14,9 @@ from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from multicast_harness._internal.ingest.draft.model import Draft, DraftSwitch
-from multicast_harness._internal.ingest.draft.reimport.differences import (
+from ..model import Draft, DraftSwitch
+from ..text import HOST_BRIDGE_PROFILES, format_flow
+from .differences import (
     Data,
     access_switches,
     is_placed,
@@ -26,9 +27,8 @@ from multicast_harness._internal.ingest.draft.reimport.differences import (
     nodes_of,
     switch_of,
 )
-from multicast_harness._internal.ingest.draft.reimport.import_record import digest_of
-from multicast_harness._internal.ingest.draft.reimport.yaml_edit import normalized
-from multicast_harness._internal.ingest.draft.text import HOST_BRIDGE_PROFILES, format_flow
+from .import_record import digest_of
+from .yaml_edit import normalized
 
 RECORD_GROUP = digest_of("wiring")
 _NODE_KEYS = ("on", "bond", "vlan", "tagged", "port_mtu")

@@ -11,11 +11,11 @@ from collections.abc import Iterator, Mapping, Set
 from dataclasses import dataclass
 from typing import Any
 
-from multicast_harness._internal.ingest.draft.reimport.differences import Data, mapping
-from multicast_harness._internal.ingest.draft.reimport.import_record import digest_of
-from multicast_harness._internal.ingest.draft.reimport.yaml_edit import normalized
-from multicast_harness._internal.ingest.draft.text import format_flow
 from multicast_harness._internal.scenario import profiles
+from ..text import format_flow
+from .differences import Data, mapping
+from .import_record import digest_of
+from .yaml_edit import normalized
 
 _Path = tuple[str, ...]
 _PLATFORM_DEFAULTS = frozenset(

@@ -17,27 +17,12 @@ from typing import Any
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.model import Draft, DraftSwitch, ScenarioValue
-from multicast_harness._internal.ingest.draft.reimport import differences as compare
-from multicast_harness._internal.ingest.draft.reimport.differences import Data, items, mapping
-from multicast_harness._internal.ingest.draft.reimport.import_record import (
-    DIFFERS,
-    Record,
-    merge_assumptions,
-    split_record,
-    with_record,
-)
-from multicast_harness._internal.ingest.draft.reimport.rewiring import (
-    RECORD_GROUP,
-    ends_in,
-    named_ports,
-    rewire,
-    wiring_digests,
-)
-from multicast_harness._internal.ingest.draft.reimport.switch_merge import digests, merge_switch, record_group
-from multicast_harness._internal.ingest.draft.reimport.yaml_edit import KeyPath, edited, normalized
-from multicast_harness._internal.ingest.draft.switches.static_ports import restrict_to_devices
-from multicast_harness._internal.ingest.draft.text import (
+from multicast_harness._internal.scenario import source
+from multicast_harness._internal.scenario.source.decoding import normalise_pasted_text
+from multicast_harness._internal.site.names import mentions
+from ..model import Draft, DraftSwitch, ScenarioValue
+from ..switches.static_ports import restrict_to_devices
+from ..text import (
     ASSUMPTIONS_HEADING,
     HOST_BRIDGE_PROFILES,
     assumption_lines,
@@ -47,9 +32,12 @@ from multicast_harness._internal.ingest.draft.text import (
     setting_lines,
     switch_lines,
 )
-from multicast_harness._internal.scenario import source
-from multicast_harness._internal.scenario.source.decoding import normalise_pasted_text
-from multicast_harness._internal.site.names import mentions
+from . import differences as compare
+from .differences import Data, items, mapping
+from .import_record import DIFFERS, Record, merge_assumptions, split_record, with_record
+from .rewiring import RECORD_GROUP, ends_in, named_ports, rewire, wiring_digests
+from .switch_merge import digests, merge_switch, record_group
+from .yaml_edit import KeyPath, edited, normalized
 
 _UNNAMED = Path("scenario")
 

@@ -11,8 +11,8 @@ from typing import Any
 
 import yaml
 
-from multicast_harness._internal.ingest.draft.text import format_flow, format_key
 from multicast_harness._internal.scenario.source.reader import resolve
+from ..text import format_flow, format_key
 
 KeyPath = tuple[str | int, ...]
 _LOADER: type = getattr(yaml, "CSafeLoader", yaml.SafeLoader)

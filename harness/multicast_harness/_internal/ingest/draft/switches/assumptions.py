@@ -20,11 +20,6 @@ from multicast_harness._internal.ingest.configs.base.line_scope import line_scop
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT
-from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES, Interface, interfaces
-from multicast_harness._internal.ingest.draft.progress import DraftProgress, DraftSwitches, quote
-from multicast_harness._internal.ingest.draft.redaction import redacted_lines
-from multicast_harness._internal.ingest.draft.switches.entries import borrows_address, has_address
-from multicast_harness._internal.ingest.draft.switches.settings import svi_of, vlan_settings
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.descriptions import SPARE
 from multicast_harness._internal.site.devices import Port, State, vlan_subject
@@ -32,6 +27,11 @@ from multicast_harness._internal.site.names import find_port
 from multicast_harness._internal.site.port_flags import PORT_FLAGS
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..port_usage import KNOWN_MODES, Interface, interfaces
+from ..progress import DraftProgress, DraftSwitches, quote
+from ..redaction import redacted_lines
+from .entries import borrows_address, has_address
+from .settings import svi_of, vlan_settings
 
 _CONTROL = AssumptionTopic.MULTICAST_CONTROL
 _SHUTDOWN = r"^shutdown|(?:^| )disabled?(?:$|=yes)"

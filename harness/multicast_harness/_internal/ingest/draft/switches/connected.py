@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.model import DraftLink
-from multicast_harness._internal.ingest.draft.switches.entries import SwitchTranscriber
 from multicast_harness._internal.site.port_index import PortIndex
+from ..model import DraftLink
+from .entries import SwitchTranscriber
 
 
 @dataclass(frozen=True, kw_only=True)

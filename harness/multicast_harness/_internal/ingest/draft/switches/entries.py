@@ -7,12 +7,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.draft.model import ScenarioValue
-from multicast_harness._internal.ingest.draft.switches.settings import svi_of, vlan_settings
 from multicast_harness._internal.site.devices import AclEntry, Device, Port, RoutedInterface, vlan_subject
 from multicast_harness._internal.site.port_flags import enabled_flags
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..model import ScenarioValue
+from .settings import svi_of, vlan_settings
 
 _Entry = dict[str, ScenarioValue]
 _ACL_KEYS = ("action", "protocol", "source", "destination", "source_ports", "destination_ports")

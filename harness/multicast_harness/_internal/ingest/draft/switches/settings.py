@@ -9,12 +9,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from multicast_harness._internal.ingest.configs.read import PLATFORMS
-from multicast_harness._internal.ingest.draft.model import ScenarioValue
-from multicast_harness._internal.ingest.draft.switches.static_ports import (
-    NO_NEIGHBOURS,
-    Neighbours,
-    per_port_settings,
-)
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.site.devices import (
     Device,
@@ -25,6 +19,8 @@ from multicast_harness._internal.site.devices import (
     State,
     Value,
 )
+from ..model import ScenarioValue
+from .static_ports import NO_NEIGHBOURS, Neighbours, per_port_settings
 
 _SECONDS = {
     "interval": "query_interval",

@@ -9,8 +9,6 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 
-from multicast_harness._internal.ingest.draft.model import DraftLink, ScenarioValue, forms_loop
-from multicast_harness._internal.ingest.draft.switches.connected import ConnectedSwitches
 from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, host_port_delay_s
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans
@@ -23,6 +21,8 @@ from multicast_harness._internal.site.port_trees import (
 )
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.tree_settings import ASSUMED
+from ..model import DraftLink, ScenarioValue, forms_loop
+from .connected import ConnectedSwitches
 
 LOOP_REASON = (
     "the links between the switches form a loop, and a spanning tree is assumed to block it "

@@ -6,12 +6,12 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.switches.interfaces import is_group
-from multicast_harness._internal.ingest.draft.attachment_points import AttachmentPoint
-from multicast_harness._internal.ingest.draft.hosts.bridges import connected_switches
-from multicast_harness._internal.ingest.draft.model import DraftLink, DraftNode, ScenarioValue
 from multicast_harness._internal.site.cabling import SwitchLinkEnd
 from multicast_harness._internal.site.devices import Device, Groups, Port
 from multicast_harness._internal.site.names import find_port
+from ..attachment_points import AttachmentPoint
+from ..hosts.bridges import connected_switches
+from ..model import DraftLink, DraftNode, ScenarioValue
 
 _LISTS = {"router_ports": "router_ports", "fast_leave_ports": "fast_leave_ports"}
 _GROUPS = "static_groups"

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.outputs.base.calendar import ANY_TIMESTAMP
-from multicast_harness._internal.ingest.outputs.base.journal_json import as_log_line
+from .calendar import ANY_TIMESTAMP
+from .journal_json import as_log_line
 
 _TIME = r"\d\d:\d\d:\d\d(?:[.,]\d+)?"
 _LOG_LINE = re.compile(

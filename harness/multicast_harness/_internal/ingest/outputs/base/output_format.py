@@ -10,7 +10,7 @@ from typing import ParamSpec
 
 from multicast_harness._internal.facts import Fact, Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from .text import Line
 
 _P = ParamSpec("_P")
 NEVER = r"(?!)"

@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from multicast_harness._internal.ingest.outputs.base.output_format import Block
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_heading, parse_prompt
+from .output_format import Block
+from .text import Line, parse_heading, parse_prompt
 
 _PREFIX = re.compile(r" {0,8}(?!clush:)(?P<host>[A-Za-z][\w.-]{0,252}|\d+(?:\.\d+){3}):(?: |$)")
 _BANNER = re.compile(r"-{15,16}\n(?P<host>[A-Za-z0-9][\w.-]*)\n-{15,16}")

@@ -9,9 +9,7 @@ from multicast_harness._internal.facts import (
 )
 from multicast_harness._internal.facts.gaps import Gap
 from multicast_harness._internal.facts.log_context import LogContext
-from multicast_harness._internal.ingest.outputs.base.text import (
-    Line,
-)
+from .text import Line
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from .output_format import ParseContext
+from .text import Line
 
 Record = Mapping[str, object]
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterator, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
-from multicast_harness._internal.ingest.outputs.base.symptoms import is_alarming
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from .log_lines import is_log_line
+from .symptoms import is_alarming
+from .text import Line
 
 _MAX_LINES = 10
 _MAX_LENGTH = 100

@@ -8,8 +8,8 @@ from itertools import pairwise
 
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
-from multicast_harness._internal.ingest.outputs.base.text import Line, Prompt, parse_prompt
+from .commands import normalise_command
+from .text import Line, Prompt, parse_prompt
 
 _ALWAYS_PRINTS = re.compile(
     r"(?:timeout \w+ |time )?(?P<name>pvecm (?:status|nodes)"

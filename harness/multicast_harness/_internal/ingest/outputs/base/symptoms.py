@@ -12,8 +12,8 @@ from collections.abc import Container, Iterable, Iterator
 
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line, is_routine
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from .log_lines import is_log_line, is_routine
+from .text import Line
 
 UNKNOWN_MESSAGE = "no diagnostic rule explains this log message"
 NOT_UNDERSTOOD = "the line was not recognised and may be relevant"

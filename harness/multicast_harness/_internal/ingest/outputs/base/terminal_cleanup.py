@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.outputs.base.journal_json import as_log_line
+from .journal_json import as_log_line
 
 _CSI = r"(?:\x1b\[|\x9b|\^\[\[)"
 """Matches the ANSI control sequence introducer (CSI).

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from functools import lru_cache
 
-from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import displayed_lines
+from .terminal_cleanup import displayed_lines
 
 _ROUTEROS = re.compile(r"^\[[\w.+-]+@(?P<host>[^\]\s]+)\] ?(?P<command>/?.*)$")
 _SHELL = re.compile(r"^\[?[\w.-]+@(?P<host>[\w-]+)[^#$>%]{0,120}[#$>%] ?(?P<command>.*)$")

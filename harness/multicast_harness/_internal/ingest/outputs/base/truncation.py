@@ -7,8 +7,8 @@ from collections.abc import Container, Iterator, Sequence
 
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.ingest.outputs.base.symptoms import is_prose
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_heading, parse_prompt
+from .symptoms import is_prose
+from .text import Line, parse_heading, parse_prompt
 
 _AT_PAGER = "an output ends at a pager prompt, so the rest of it is missing"
 _PARTIAL_ADDRESSES = re.compile(r"\bip (?:-\S+ )*a(?:d\w*)?\b[^|]*\| *(?:head|tail|grep (?:-\w+ )*-\w*[ACm])")

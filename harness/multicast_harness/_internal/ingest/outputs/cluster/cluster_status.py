@@ -16,14 +16,10 @@ from multicast_harness._internal.facts import ClusterLink, ClusterSeen, TotemSet
 from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.facts.hosts import QuorumDevice, ServiceState
 from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ParseContext,
-    define_format,
-    parse_int,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster.daemon_state import add_totem_counters
-from multicast_harness._internal.ingest.outputs.cluster.pacemaker_state import (
+from ..base.output_format import ParseContext, define_format, parse_int
+from ..base.text import Line
+from .daemon_state import add_totem_counters
+from .pacemaker_state import (
     NOT_RUNNING,
     check_errors,
     check_text,

@@ -13,17 +13,14 @@ from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS
 from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.facts.log_context import LogContext
 from multicast_harness._internal.facts.logs import NodeLog
-from multicast_harness._internal.ingest.outputs.base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
-from multicast_harness._internal.ingest.outputs.base.output_format import Block, ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.parsed_output import ParsedOutput
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster.logs.context import ContextRecorder
-from multicast_harness._internal.ingest.outputs.cluster.logs.fragments import restore_prefix
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import (
-    KEEPALIVED_WORDS,
-    has_device_timestamp,
-)
-from multicast_harness._internal.ingest.outputs.cluster.logs.scanner import LogScanner
+from ..base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
+from ..base.output_format import Block, ParseContext, define_format
+from ..base.parsed_output import ParsedOutput
+from ..base.text import Line
+from .logs.context import ContextRecorder
+from .logs.fragments import restore_prefix
+from .logs.headers import KEEPALIVED_WORDS, has_device_timestamp
+from .logs.scanner import LogScanner
 
 _SUBSYSTEMS = ("TOTEM", "MAIN", "QUORUM", "KNET", "SERV", "QB", "CFG", "CPG", "VOTEQ", "WD", "CMAP", "CLM")
 _PROGRAMS = (

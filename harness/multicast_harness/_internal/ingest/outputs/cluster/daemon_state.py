@@ -16,8 +16,8 @@ from multicast_harness._internal.facts.hosts import (
     TotemCounters,
 )
 from multicast_harness._internal.facts.traffic import CorosyncVersion
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.records import number_of
+from ..base.output_format import ParseContext, define_format
+from ..base.records import number_of
 
 _MICROSECOND_S = 1e-6
 

@@ -14,12 +14,8 @@ from multicast_harness._internal.facts import ClusterLink, TotemSettings
 from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.facts.hosts import KnetLink
 from multicast_harness._internal.facts.traffic import BY_POSITION, ReachablePeers
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ParseContext,
-    define_format,
-    parse_int,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format, parse_int
+from ..base.text import Line
 
 _TITLE = re.compile(
     r"^\s*Printing (?:ring|link) status\.$"

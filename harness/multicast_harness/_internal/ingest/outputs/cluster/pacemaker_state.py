@@ -19,11 +19,11 @@ from multicast_harness._internal.facts.pacemaker import (
     PacemakerState,
     PacemakerView,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster.node_attributes import is_normal_attribute
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.terminal import replace_unprintable
+from ..base.output_format import ParseContext
+from ..base.text import Line
+from .node_attributes import is_normal_attribute
 
 S = PacemakerState
 _PROMOTED = frozenset({"Promoted", "Master", "Masters"})

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.facts.logs import SuspendedCorosync
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _HEADER = r"^(?=.*\bPID\b)(?=.*\bS(?:TAT)?\b)[A-Z%\s]+ (?:CMD|COMMAND)$"
 _AUX_COLUMNS = ("USER", "PID", "%CPU", "%MEM", "VSZ", "RSS", "TTY", "STAT", "START", "TIME", "COMMAND")

@@ -8,10 +8,10 @@ from itertools import takewhile
 
 from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.facts.hosts import ServiceState
-from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
-from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster import processes
+from ..base.commands import normalise_command
+from ..base.output_format import NEVER, ParseContext, define_format
+from ..base.text import Line
+from . import processes
 
 _UNITS = (
     r"corosync(?:-qdevice|-qnetd)?|pacemaker|pcsd|pve-cluster|pve-ha-[lc]rm|watchdog-mux|sbd|dlm|cman"

@@ -16,8 +16,8 @@ from multicast_harness._internal.diagnosis.flow_inference import is_group
 from multicast_harness._internal.facts import Family, Filtered, HostFilter
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.firewall import DropLogged
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _PACKET = re.compile(
     r"^(?>(?P<before>.*?)\bIN=(?P<in>\S*) )(?:OUT=(?P<out>\S*) )?+"

@@ -18,19 +18,6 @@ from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import 
 from multicast_harness._internal.facts import Family, Filtered, HostFilter, Origin
 from multicast_harness._internal.facts.firewall import AddressSet, FirewallRules
 from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.ingest.outputs.base.commands import normalise_command
-from multicast_harness._internal.ingest.outputs.base.output_format import Block, ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
-from multicast_harness._internal.ingest.outputs.firewall.guest_chains import guest_chain_lines
-from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import (
-    HIDDEN_INTERFACE,
-    LISTING_START,
-)
-from multicast_harness._internal.ingest.outputs.firewall.listings import (
-    NFT_START,
-    SAVED_START,
-    parse_listings,
-)
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
 from multicast_harness._internal.net.protocols.firewall.outcomes import TooManyRulesError
@@ -45,6 +32,12 @@ from multicast_harness._internal.site.firewall import (
     tested_ranges,
 )
 from multicast_harness._internal.site.openings import ALL_GROUPS
+from ..base.commands import normalise_command
+from ..base.output_format import Block, ParseContext, define_format
+from ..base.text import Line, parse_prompt
+from .guest_chains import guest_chain_lines
+from .iptables_listing import HIDDEN_INTERFACE, LISTING_START
+from .listings import NFT_START, SAVED_START, parse_listings
 
 _VERSIONS = {"iptables": 4, "ip6tables": 6}
 _IP_FAMILIES = frozenset({"ip", "ip6", "inet"})

@@ -13,11 +13,11 @@ from collections.abc import Iterable
 from multicast_harness._internal.facts import Family, Filtered
 from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
 from multicast_harness._internal.facts.gaps import GapKind
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.firewall.firewalls import default_filters
-from multicast_harness._internal.ingest.outputs.firewall.translation import translate_ufw, translate_zones
 from multicast_harness._internal.site.firewall import ListedRule, Listing
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
+from .firewalls import default_filters
+from .translation import translate_ufw, translate_zones
 
 _DENY_RULE = "deny rules in firewalld and ufw, which are evaluated only for traffic that the input shows"
 _PROXMOX = r"^Status: (?P<setting>enabled|disabled)/(?P<daemon>\w+)(?P<pending> \(pending changes\))?$"

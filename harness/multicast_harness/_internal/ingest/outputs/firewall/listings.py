@@ -8,13 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import (
-    RuleLine,
-    convert_listing,
-    without_padding,
-)
 from multicast_harness._internal.site.firewall import ListedRule, Listing, count_open_braces
+from ..base.text import Line
+from .iptables_listing import RuleLine, convert_listing, without_padding
 
 SAVED_START = r"^# +Generated +by +(?:x|ip6?|eb|arp)tables-|^\*(?:filter|mangle|raw|nat|security)$"
 _FAMILY = "(?:ip6?|inet|arp|bridge|netdev)"

@@ -6,10 +6,10 @@ import re
 from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.net.protocols.firewall.nft_statements import expand_variables, statements
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
 from multicast_harness._internal.site.firewall import count_open_braces
+from ..base.text import Line
 
 _TABLE = re.compile(r"(?:add |create )?(?=table )")
 FLUSH_RULESET = re.compile(r"\s*flush\s+ruleset[\s;]*(?:#.*)?")

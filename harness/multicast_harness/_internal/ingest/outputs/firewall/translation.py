@@ -9,8 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.firewall import ListedRule
+from ..base.text import Line
 
 Zone = tuple[str, Line, Mapping[str, str]]
 """The name of a firewalld zone, its first line, and its settings."""

@@ -18,20 +18,12 @@ from multicast_harness._internal.facts.hosts import (
     LinkMode,
     Queue,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ParseContext,
-    define_format,
-    parse_int,
-)
-from multicast_harness._internal.ingest.outputs.base.records import Record, child, number_of, text_of
-from multicast_harness._internal.ingest.outputs.base.symptoms import is_alarming, is_prose
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.error_counters import error_kinds
-from multicast_harness._internal.ingest.outputs.hosts.links import (
-    LACP_DEFAULTED,
-    counters_fact,
-    is_distributing,
-)
+from ..base.output_format import ParseContext, define_format, parse_int
+from ..base.records import Record, child, number_of, text_of
+from ..base.symptoms import is_alarming, is_prose
+from ..base.text import Line
+from .error_counters import error_kinds
+from .links import LACP_DEFAULTED, counters_fact, is_distributing
 
 _PAIR = re.compile(r"\s*(?P<key>[\w\[][^:]{0,80}):\s*(?P<value>.*)$")
 

@@ -12,18 +12,10 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.facts import HostAddress
 from multicast_harness._internal.facts.hosts import Interface, LinkMode
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    OutputFormat,
-    ParseContext,
-    define_format,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LinkRecord
-from multicast_harness._internal.ingest.outputs.hosts.links import (
-    add_links,
-    counters_fact,
-    is_relevant_address,
-)
+from ..base.output_format import OutputFormat, ParseContext, define_format
+from ..base.text import Line
+from .iproute2.links import LinkRecord
+from .links import add_links, counters_fact, is_relevant_address
 
 _INET = re.compile(r"\binet6? (?P<address>[0-9a-fA-F.:]+/\d{1,3})\b")
 _BRIEF = re.compile(

@@ -12,8 +12,8 @@ from collections.abc import Sequence
 
 from multicast_harness._internal.facts import JoinRefused
 from multicast_harness._internal.facts.hosts import GroupUnroutable
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _FULL = r"[Nn]o buffer space available|\bENOBUFS\b"
 _NO_DEVICE = r"[Nn]o such device(?! or)|\bENODEV\b"

@@ -11,12 +11,8 @@ from dataclasses import replace
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.facts.traffic import VrrpInUse, VrrpNoAccept
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ParseContext,
-    define_format,
-    parse_float,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format, parse_float
+from ..base.text import Line
 
 _INSTANCE = re.compile(r"^vrrp_instance \S+")
 _MASKED = re.compile(r"<.*|\[.*|\{.*|\$.*|[*xX.#?_-]+|.*\*\*\*.*|(?i:redacted|hidden|removed|masked)")

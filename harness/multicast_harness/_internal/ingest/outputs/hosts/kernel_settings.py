@@ -10,8 +10,8 @@ import re
 
 from multicast_harness._internal.facts import Family, KernelSetting, Snooping
 from multicast_harness._internal.facts.hosts import CAPACITY_SETTINGS
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _SETTING = re.compile(
     r"^(?:/proc/sys/)?(?P<key>(?:net|kernel|vm|fs|abi|debug|dev|user|sunrpc|crypto)[./][\w./@:-]+?)"

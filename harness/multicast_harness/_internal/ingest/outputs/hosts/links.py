@@ -25,17 +25,13 @@ from multicast_harness._internal.facts.hosts import (
     Interface,
     InterfaceCounters,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.records import (
-    Record,
-    child,
-    number_of,
-)
-from multicast_harness._internal.ingest.outputs.hosts.error_counters import error_kinds
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import VLAN_TITLE, VLANS, VlanRecord
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LINKS, LinkRecord
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import Item, Options
 from multicast_harness._internal.site.hosts import BRIDGE_PORT, OPTIONS, TUNNELS
+from ..base.output_format import ParseContext, define_format
+from ..base.records import Record, child, number_of
+from .error_counters import error_kinds
+from .iproute2.bridges import VLAN_TITLE, VLANS, VlanRecord
+from .iproute2.links import LINKS, LinkRecord
+from .iproute2.syntax import Item, Options
 
 LACP_DEFAULTED = 0x40
 """The bit of an LACP port state that is set while no LACP frames arrive (IEEE 802.1AX)."""

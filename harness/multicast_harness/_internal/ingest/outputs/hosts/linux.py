@@ -16,21 +16,12 @@ from multicast_harness._internal.facts import (
     RouterPorts,
     TableOverflow,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    OutputFormat,
-    ParseContext,
-    define_format,
-)
-from multicast_harness._internal.ingest.outputs.base.records import Record, records
-from multicast_harness._internal.ingest.outputs.hosts import adapters, links, routing, system
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import (
-    GROUPS,
-    GROUPS_START,
-    VLANS,
-    GroupRecord,
-)
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import LINKS
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import NEIGHBOURS, ROUTES, RULES
+from ..base.output_format import OutputFormat, ParseContext, define_format
+from ..base.records import Record, records
+from . import adapters, links, routing, system
+from .iproute2.bridges import GROUPS, GROUPS_START, VLANS, GroupRecord
+from .iproute2.links import LINKS
+from .iproute2.routes import NEIGHBOURS, ROUTES, RULES
 
 _IPROUTE = re.compile(r"(?:ip|bridge|tc) ")
 _FULL = re.compile(

@@ -15,8 +15,8 @@ from multicast_harness._internal.diagnosis.flow_inference import LINK_LOCAL
 from multicast_harness._internal.facts import GroupJoined
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.flows import MembershipList
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _GROUP_NAMES = {
     "all-systems.mcast.net": "224.0.0.1",

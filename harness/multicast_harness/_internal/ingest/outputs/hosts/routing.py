@@ -20,17 +20,11 @@ from multicast_harness._internal.facts.hosts import (
     RoutingRule,
 )
 from multicast_harness._internal.facts.traffic import NameAddress
-from multicast_harness._internal.ingest.outputs.base.networks import canonical_network
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ParseContext,
-    define_format,
-    parse_int,
-)
-from multicast_harness._internal.ingest.outputs.base.records import (
-    number_of,
-)
-from multicast_harness._internal.ingest.outputs.hosts.addresses import add_address
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
+from ..base.networks import canonical_network
+from ..base.output_format import ParseContext, define_format, parse_int
+from ..base.records import number_of
+from .addresses import add_address
+from .iproute2.routes import (
     NEIGHBOUR_START,
     NEIGHBOURS,
     REJECTING,
@@ -41,8 +35,8 @@ from multicast_harness._internal.ingest.outputs.hosts.iproute2.routes import (
     RouteRecord,
     RuleRecord,
 )
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import IP, MAC, ON
-from multicast_harness._internal.ingest.outputs.hosts.links import place_of
+from .iproute2.syntax import IP, MAC, ON
+from .links import place_of
 
 _ROUTE_START = (
     rf"^default via \S+ dev |^{IP}/\d{{1,3}} .*\bdev \S+ .*\b(?:proto|scope|src) "

@@ -17,8 +17,8 @@ from multicast_harness._internal.facts.hosts import (
     UdpCounters,
     UdpSocket,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _PROTOCOL = r"(?:Ip|Icmp|IcmpMsg|Tcp|Udp|UdpLite|MPTcp|Sctp)6?(?:Ext)?"
 _NSTAT = re.compile(rf"^(?P<name>{_PROTOCOL}[A-Z]\w+)\s+(?P<count>\d{{1,20}})(?: +[\d.]+)?$")

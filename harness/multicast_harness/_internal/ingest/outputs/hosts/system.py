@@ -17,10 +17,10 @@ from multicast_harness._internal.facts.traffic import (
     CorosyncVersion,
     RunningDaemons,
 )
-from multicast_harness._internal.ingest.outputs.base.commands import ignored_commands
-from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.records import Record, accept_all, text_of, words_of
-from multicast_harness._internal.ingest.outputs.hosts import keepalived
+from ..base.commands import ignored_commands
+from ..base.output_format import NEVER, ParseContext, define_format
+from ..base.records import Record, accept_all, text_of, words_of
+from . import keepalived
 
 _IRRELEVANT = r"cat /proc/(?:uptime|net/vlan/config)$|cat /etc/(?:hostname|os-release)$"
 _NOT_CHECKED = {

@@ -10,10 +10,10 @@ import re
 
 from multicast_harness._internal.facts import TunnelGroup
 from multicast_harness._internal.facts.hosts import LearnedAddress
-from multicast_harness._internal.ingest.outputs.base.networks import is_group
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import FORWARDING
-from multicast_harness._internal.ingest.outputs.hosts.links import place_of
+from ..base.networks import is_group
+from ..base.output_format import ParseContext, define_format
+from .iproute2.bridges import FORWARDING
+from .links import place_of
 
 _COMMAND = re.compile(r"\bdev (\S+)")
 

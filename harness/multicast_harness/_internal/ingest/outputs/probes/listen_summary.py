@@ -17,12 +17,8 @@ from multicast_harness._internal.facts import (
     NoQuerier,
     QuerierSeen,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ParseContext,
-    define_format,
-    parse_float,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format, parse_float
+from ..base.text import Line
 
 _QUERY_INTERVAL_S = 125.0
 """The default IGMP query interval, in seconds (RFC 9776 section 8.2)."""

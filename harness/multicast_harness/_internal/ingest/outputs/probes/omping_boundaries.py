@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.text import Line
 
 _OF_PEER = re.compile(
     r"^\s*(?P<peer>\S+)\s+: +(?:(?P<cast>uni|multi|broad)cast, (?P<ended>xmt/rcv)?|waiting|joined|response)"

@@ -6,8 +6,8 @@ import re
 from dataclasses import replace
 
 from multicast_harness._internal.facts import Pinged
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _BEGINS = r"^PING (?P<peer>[^\s(]+) ?\(\S+\) .*?\d+\((?P<size>\d{1,6})\) bytes of data"
 _COUNTS = re.compile(r"^(?P<sent>\d{1,9}) packets transmitted, (?P<received>\d{1,9}) (?:packets )?received")

@@ -21,14 +21,6 @@ from multicast_harness._internal.facts import (
     Place,
     ProbeFigures,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    Block,
-    OutputFormat,
-    ParseContext,
-    parse_float,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.probes.omping_boundaries import find_output_starts
 from multicast_harness._internal.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstParser,
@@ -43,6 +35,9 @@ from multicast_harness._internal.net.protocols.probes.output_lines import (
     WaitingForPeer,
 )
 from multicast_harness._internal.net.protocols.probes.program import Cast
+from ..base.output_format import Block, OutputFormat, ParseContext, parse_float
+from ..base.text import Line
+from .omping_boundaries import find_output_starts
 
 _MIN_EXCERPT_REPLIES = 10
 """The minimum number of unicast replies that partial probe output must contain to show multicast loss.

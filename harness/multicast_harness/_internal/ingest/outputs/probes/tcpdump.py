@@ -25,9 +25,9 @@ from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.facts.host_multicast import GroupCaptured
 from multicast_harness._internal.facts.logs import VrrpMasters
 from multicast_harness._internal.facts.traffic import QueriesUnanswered, VrrpInUse
-from multicast_harness._internal.ingest.outputs.base.networks import is_group
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.networks import is_group
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 _QUERY_INTERVAL_S = 125.0
 """The default IGMP query interval, in seconds (RFC 9776 section 8.2)."""

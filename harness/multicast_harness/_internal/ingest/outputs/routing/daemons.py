@@ -12,15 +12,8 @@ from collections.abc import Iterator, Mapping
 from typing import TypeGuard
 
 from multicast_harness._internal.facts import Family, Members, QuerierSeen
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ADDRESS,
-    ParseContext,
-    define_format,
-    parse_float,
-    parse_int,
-    vlan_of,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ADDRESS, ParseContext, define_format, parse_float, parse_int, vlan_of
+from ..base.text import Line
 
 _Object = Mapping[str, object]
 

@@ -7,16 +7,10 @@ from __future__ import annotations
 
 import re
 
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ADDRESS,
-    IGMP_COMMAND,
-    ParseContext,
-    define_format,
-    parse_int,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.routing.router_groups import add_member
-from multicast_harness._internal.ingest.outputs.routing.router_interfaces import add_querier
+from ..base.output_format import ADDRESS, IGMP_COMMAND, ParseContext, define_format, parse_int
+from ..base.text import Line
+from .router_groups import add_member
+from .router_interfaces import add_querier
 
 _HEAD = r"^\s*Interface\s+State\s+Address\s+V\s+Querier\s"
 _ROW = re.compile(

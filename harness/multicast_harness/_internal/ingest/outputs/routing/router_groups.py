@@ -9,15 +9,8 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.facts import GroupJoined, GroupReported, Members
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ADDRESS,
-    IGMP_COMMAND,
-    MULTICAST_GROUP,
-    ParseContext,
-    define_format,
-    vlan_of,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ADDRESS, IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format, vlan_of
+from ..base.text import Line
 
 _TITLE = r"^\s*(?:IGMP|MLD) Connected Group Membership"
 _PORT = r"[A-Z][A-Za-z-]*\d[\w/.:-]*"

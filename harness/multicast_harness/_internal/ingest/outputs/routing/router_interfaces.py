@@ -10,7 +10,7 @@ import re
 from dataclasses import dataclass
 
 from multicast_harness._internal.facts import Family, GroupJoined, QuerierSeen, Snooping
-from multicast_harness._internal.ingest.outputs.base.output_format import (
+from ..base.output_format import (
     ADDRESS,
     IGMP_COMMAND,
     ParseContext,
@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.outputs.base.output_format import (
     parse_int,
     vlan_of,
 )
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.text import Line
 
 _BEGUN = re.compile(
     r"^\s*(?P<name>[A-Z][\w/.:-]*\d)"

@@ -10,13 +10,8 @@ import re
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.facts import Family, Members, RouterPorts, Snooping
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    IGMP_COMMAND,
-    MULTICAST_GROUP,
-    ParseContext,
-    define_format,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format
+from ..base.text import Line
 
 _BEGINS = (
     r"^\s*\((?:ipv[46], vlan: \d{1,4}|Vlan: \d{1,4}, [\w.:]+)\)$|^Vlan: ?\d{1,4}(?: Group:\S+)?$"

@@ -24,14 +24,8 @@ from multicast_harness._internal.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ADDRESS,
-    IGMP_COMMAND,
-    MULTICAST_GROUP,
-    ParseContext,
-    define_format,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ADDRESS, IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format
+from ..base.text import Line
 
 _PAIR = re.compile(r"^\s*(?P<key>[A-Za-z][\w /()=.,-]*?)\s*:\s*(?P<value>.*)$")
 _VLAN = re.compile(r"^\s*[Vv]lan\s+(?P<vlan>\d{1,4})\s*:?\s*$")

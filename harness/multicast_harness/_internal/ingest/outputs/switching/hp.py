@@ -19,7 +19,7 @@ from multicast_harness._internal.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
+from ..base.output_format import (
     IGMP_COMMAND,
     ParseContext,
     define_format,
@@ -27,7 +27,7 @@ from multicast_harness._internal.ingest.outputs.base.output_format import (
     parse_float,
     parse_int,
 )
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.text import Line
 
 _PAIR = re.compile(
     r"^\s*(?P<key>[A-Za-z][\w /().,-]*?(?: \[\w+\])?)(?P<own>\s*\[this switch\])?\s*:\s*(?P<value>.*?)\s*$"

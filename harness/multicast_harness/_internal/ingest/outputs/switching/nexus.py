@@ -15,12 +15,8 @@ from multicast_harness._internal.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ParseContext,
-    define_format,
-    parse_float,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format, parse_float
+from ..base.text import Line
 
 _NX_VLAN = re.compile(r"^IGMP Snooping information for vlan (?P<vlan>\d{1,4})\s*$", re.IGNORECASE)
 _NX_ON = re.compile(r"^\s*IGMP snooping (?P<on>enabled|disabled)\s*$", re.IGNORECASE)

@@ -14,8 +14,8 @@ from functools import partial
 from multicast_harness._internal.facts import PortProblem, PortRestriction
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.ports import ActiveLag
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 # The states of a member link, worded to follow "is" or "are".
 _BUNDLED, _STANDBY, _DOWN, _NOT_BUNDLED = "bundled", "on standby", "down", "not bundled"

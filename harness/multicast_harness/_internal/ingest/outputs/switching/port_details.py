@@ -14,10 +14,10 @@ from multicast_harness._internal.facts.switch_state import (
     PortState,
     PortStatus,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.switching.port_status import PORT, parse_disable_reason
 from multicast_harness._internal.secrets import redact
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
+from .port_status import PORT, parse_disable_reason
 
 _TITLE = re.compile(
     rf"^\s*(?P<port>{PORT}) is (?P<state>(?:administratively )?down|up|reset|deleted)(?P<rest>$|[ ,].*)"

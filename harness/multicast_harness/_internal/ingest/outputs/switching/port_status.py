@@ -13,9 +13,9 @@ from multicast_harness._internal.facts.switch_state import (
     PortState,
     PortStatus,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.secrets import redact
+from ..base.output_format import ParseContext, define_format
+from ..base.text import Line
 
 PORT = r"[A-Za-z][A-Za-z-]*\d[\d/.:]*"
 """Matches the name of an interface at the start of a row."""

@@ -10,15 +10,8 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.facts import Family, NoQuerier, QuerierSeen, Snooping
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    ADDRESS,
-    IGMP_COMMAND,
-    ParseContext,
-    define_format,
-    parse_float,
-    parse_int,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import ADDRESS, IGMP_COMMAND, ParseContext, define_format, parse_float, parse_int
+from ..base.text import Line
 
 _FIRST = r"^IP address *: [^\s,]+$"
 _TITLE = (

@@ -14,13 +14,8 @@ from multicast_harness._internal.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    IGMP_COMMAND,
-    ParseContext,
-    define_format,
-    parse_float,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import IGMP_COMMAND, ParseContext, define_format, parse_float
+from ..base.text import Line
 
 _ADDRESS = r"\d{1,3}(?:\.\d{1,3}){3}"
 _CX_TITLE = r"^VLAN ID +Group Address +Expires"

@@ -20,17 +20,13 @@ from multicast_harness._internal.facts.switch_state import (
     SwitchLog,
     SwitchTime,
 )
-from multicast_harness._internal.ingest.outputs.base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.base.symptoms import is_alarming, is_prose
-from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import Clock
-from multicast_harness._internal.ingest.outputs.switching.port_status import parse_disable_reason
-from multicast_harness._internal.ingest.outputs.switching.switch_time import (
-    STAMP,
-    convert_stamp,
-    parse_uptime_stamp,
-)
+from ..base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
+from ..base.output_format import ParseContext, define_format
+from ..base.symptoms import is_alarming, is_prose
+from ..base.text import Line
+from ..cluster.logs.headers import Clock
+from .port_status import parse_disable_reason
+from .switch_time import STAMP, convert_stamp, parse_uptime_stamp
 
 K = SwitchEventKind
 SWITCH_LOG = "log of a switch"

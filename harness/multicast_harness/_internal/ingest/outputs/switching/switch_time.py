@@ -9,9 +9,9 @@ from multicast_harness._internal.facts.switch_state import (
     SwitchTime,
     SwitchUptime,
 )
-from multicast_harness._internal.ingest.outputs.base.calendar import parse_zone_s
-from multicast_harness._internal.ingest.outputs.base.output_format import NEVER, ParseContext, define_format
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import DEVICE_TIME, Clock, device_minute
+from ..base.calendar import parse_zone_s
+from ..base.output_format import NEVER, ParseContext, define_format
+from ..cluster.logs.headers import DEVICE_TIME, Clock, device_minute
 
 _ZONE = r"[A-Z]{3,5}"
 STAMP = re.compile(

@@ -19,14 +19,8 @@ from multicast_harness._internal.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
-    IGMP_COMMAND,
-    MULTICAST_GROUP,
-    ParseContext,
-    define_format,
-    parse_float,
-)
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.output_format import IGMP_COMMAND, MULTICAST_GROUP, ParseContext, define_format, parse_float
+from ..base.text import Line
 
 _JUNOS_HEAD = r"^\s*VLAN\s+Interfaces\s+Groups\s+MRouters\b"
 _JUNOS_ROW = re.compile(r"^\s*(?P<vlan>[\w.-]+)\s+\d{1,6}\s+\d{1,6}\s+(?P<routers>\d{1,6})\b")

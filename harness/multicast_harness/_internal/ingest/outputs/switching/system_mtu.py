@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.facts.switch_state import SystemMtu
-from multicast_harness._internal.ingest.outputs.base.output_format import ParseContext, define_format
+from ..base.output_format import ParseContext, define_format
 
 _SIZE = r"^(?P<kind>System|System Jumbo|System Alternate|Routing) MTU size is (?P<size>\d{3,5}) bytes"
 _PENDING = re.compile(r"On next reload, .* MTU (?:size )?will be ")

@@ -18,7 +18,7 @@ from multicast_harness._internal.facts import (
     RouterPorts,
     Snooping,
 )
-from multicast_harness._internal.ingest.outputs.base.output_format import (
+from ..base.output_format import (
     ADDRESS,
     IGMP_COMMAND,
     MULTICAST_GROUP,
@@ -28,7 +28,7 @@ from multicast_harness._internal.ingest.outputs.base.output_format import (
     parse_int,
     vlan_of,
 )
-from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.text import Line
 
 
 def _family(sheet: ParseContext) -> Family:

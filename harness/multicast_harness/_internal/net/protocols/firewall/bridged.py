@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
+from .conditions import (
     AnyOf,
     Condition,
     Field,
@@ -22,34 +22,13 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     exactly,
     simple_conditions,
 )
-from multicast_harness._internal.net.protocols.firewall.outcomes import BRIDGED_HOOKS
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMP,
-    ICMPV6,
-    IGMP,
-    TCP,
-    UDP,
-    Direction,
-    Packet,
-    State,
-)
-from multicast_harness._internal.net.protocols.firewall.packet_sets import (
-    Packets,
-    PacketSets,
-    TooComplexError,
-)
-from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    Action,
-    Chain,
-    Effect,
-    FirewallRule,
-    Ruleset,
-    TooManyRulesError,
-    UnknownAction,
-)
-from multicast_harness._internal.net.protocols.firewall.set_matching import Matcher
-from multicast_harness._internal.net.protocols.firewall.set_walk import SetWalk, Step
+from .outcomes import BRIDGED_HOOKS
+from .packet import ICMP, ICMPV6, IGMP, TCP, UDP, Direction, Packet, State
+from .packet_sets import Packets, PacketSets, TooComplexError
+from .packet_state import PacketState
+from .rules import Action, Chain, Effect, FirewallRule, Ruleset, TooManyRulesError, UnknownAction
+from .set_matching import Matcher
+from .set_walk import SetWalk, Step
 
 _MAX_FLAT_RULES = 20_000
 _PIM, _MLD_QUERY = 103, 130

@@ -14,33 +14,12 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.ordinary import Traffic
-from multicast_harness._internal.net.protocols.firewall.packet_sets import (
-    ALL_PACKETS,
-    NO_PACKETS,
-    Packets,
-    PacketSets,
-    TooComplexError,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    IP_FAMILIES,
-    Action,
-    Chain,
-    Effect,
-    FirewallRule,
-    Tables,
-    modified_fields,
-)
-from multicast_harness._internal.net.protocols.firewall.set_matching import History, Matcher
-from multicast_harness._internal.net.protocols.firewall.set_walk import (
-    Segment,
-    SetWalk,
-    Step,
-    changed_packets,
-    select_rules,
-    side_effect,
-)
+from .conditions import Field
+from .ordinary import Traffic
+from .packet_sets import ALL_PACKETS, NO_PACKETS, Packets, PacketSets, TooComplexError
+from .rules import IP_FAMILIES, Action, Chain, Effect, FirewallRule, Tables, modified_fields
+from .set_matching import History, Matcher
+from .set_walk import Segment, SetWalk, Step, changed_packets, select_rules, side_effect
 
 _NOT_IP = 0
 """The IP version of the other frames that link-layer tables filter."""

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, Packet, State
 from multicast_harness._internal.net.wire.membership import Address
+from .packet import TCP, UDP, Packet, State
 
 EPHEMERAL_PORT = 40000
 """The UDP source port used for a sender that did not bind to a port.

@@ -8,13 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import lru_cache
 
-from multicast_harness._internal.net.protocols.firewall.commands import Command
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    FirewallVerdict,
-    Ruleset,
-    UnsupportedRuleError,
-)
+from .commands import Command
+from .packet import Direction, OwnAddress, Packet
+from .rules import FirewallVerdict, Ruleset, UnsupportedRuleError
 
 _RULESETS = 64
 """The number of distinct parsed rulesets to cache.
@@ -69,7 +65,7 @@ def problems(
 def _read(
     commands: tuple[Command, ...], more_protocols: tuple[int, ...], versions: tuple[int, ...]
 ) -> tuple[Ruleset, tuple[str, ...]]:
-    from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  rarely needed
+    from .loading import load_ruleset  # noqa: PLC0415  rarely needed
 
     ruleset, rejected = load_ruleset(commands)
     unsupported = (

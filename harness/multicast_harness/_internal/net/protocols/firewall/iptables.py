@@ -11,14 +11,8 @@ import re
 import shlex
 from itertools import product
 
-from multicast_harness._internal.net.protocols.firewall.iptables_options import Spec, read_spec
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    Action,
-    Chain,
-    FirewallRule,
-    Tables,
-    UnsupportedRuleError,
-)
+from .iptables_options import Spec, read_spec
+from .rules import Action, Chain, FirewallRule, Tables, UnsupportedRuleError
 
 FAMILIES = {"iptables": "ip", "ip6tables": "ip6"}
 _BUILT_IN = {

@@ -10,9 +10,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, MatchKind, UnknownMatch
-from multicast_harness._internal.net.protocols.firewall.names import header_condition
-from multicast_harness._internal.net.protocols.firewall.rules import Action, Effect
+from .conditions import Field, MatchKind, UnknownMatch
+from .names import header_condition
+from .rules import Action, Effect
 
 
 class Option(NamedTuple):

@@ -7,25 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    AnyOf,
-    Condition,
-    Field,
-    NameCondition,
-    RangeCondition,
-    exactly,
-)
-from multicast_harness._internal.net.protocols.firewall.iptables_extensions import Option
-from multicast_harness._internal.net.protocols.firewall.names import (
-    ICMP_TYPES,
-    ICMPV6_TYPES,
-    SERVICES,
-    TCP_FLAGS,
-    addresses,
-    number,
-    number_range,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import AddressType, State
+from .conditions import AnyOf, Condition, Field, NameCondition, RangeCondition, exactly
+from .iptables_extensions import Option
+from .names import ICMP_TYPES, ICMPV6_TYPES, SERVICES, TCP_FLAGS, addresses, number, number_range
+from .packet import AddressType, State
 
 MARK_OPTIONS = ("--set-mark", "--set-xmark", "--or-mark", "--and-mark", "--xor-mark")
 _ALL_BITS = 0xFFFFFFFF

@@ -10,15 +10,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    Condition,
-    Field,
-    NameCondition,
-    RangeCondition,
-    UnknownMatch,
-    exactly,
-)
-from multicast_harness._internal.net.protocols.firewall.iptables_extensions import (
+from .conditions import Condition, Field, NameCondition, RangeCondition, UnknownMatch, exactly
+from .iptables_extensions import (
     MATCHES,
     NEEDS_NO_OPTION,
     TARGETS,
@@ -30,18 +23,10 @@ from multicast_harness._internal.net.protocols.firewall.iptables_extensions impo
     flatten,
     unknown_matches,
 )
-from multicast_harness._internal.net.protocols.firewall.iptables_matches import (
-    MARK_OPTIONS,
-    match_conditions,
-    parse_mark,
-)
-from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS, masked_address, number
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, TCP, UDP
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    Action,
-    UnknownAction,
-    UnsupportedRuleError,
-)
+from .iptables_matches import MARK_OPTIONS, match_conditions, parse_mark
+from .names import PROTOCOLS, masked_address, number
+from .packet import ICMPV6, TCP, UDP
+from .rules import Action, UnknownAction, UnsupportedRuleError
 
 _COMMANDS = {
     "--append": "-A",

@@ -11,9 +11,9 @@ import re
 from collections.abc import Sequence
 from ipaddress import ip_address
 
-from multicast_harness._internal.net.protocols.firewall.iptables_extensions import Extension, Option
-from multicast_harness._internal.net.protocols.firewall.names import SERVICES, number_range
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
+from .iptables_extensions import Extension, Option
+from .names import SERVICES, number_range
+from .packet import TCP, UDP
 
 _PORTS = "[!sport=PORTS|!source-port=PORTS] [!dport=PORTS|!destination-port=PORTS]"
 _RECENT = "[name=NAME] [rsource|rdest] [mask=ADDRESS]"

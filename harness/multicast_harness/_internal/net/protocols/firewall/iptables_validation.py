@@ -6,20 +6,15 @@ import re
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.net.protocols.firewall.iptables import (
-    FAMILIES,
-    Call,
-    Restore,
-    has_plain_quoting,
-)
-from multicast_harness._internal.net.protocols.firewall.iptables_extensions import TARGETS, flatten
-from multicast_harness._internal.net.protocols.firewall.iptables_options import Spec, read_spec
-from multicast_harness._internal.net.protocols.firewall.iptables_usage import is_known_usage
-from multicast_harness._internal.net.protocols.firewall.placement import placement_doubts
-from multicast_harness._internal.net.protocols.firewall.rules import Tables
+from .iptables import FAMILIES, Call, Restore, has_plain_quoting
+from .iptables_extensions import TARGETS, flatten
+from .iptables_options import Spec, read_spec
+from .iptables_usage import is_known_usage
+from .placement import placement_doubts
+from .rules import Tables
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.net.protocols.firewall.commands import Command
+    from .commands import Command
 
 _CHAIN = r"\w[\w.:+-]{0,27}"
 _ADDRESS = r"[\da-fA-F.:]+(?:/(?!0\d)[\da-fA-F.:]+)?"

@@ -6,23 +6,17 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from multicast_harness._internal.net.protocols.firewall import iptables
-from multicast_harness._internal.net.protocols.firewall.iptables_validation import IptablesValidator
-from multicast_harness._internal.net.protocols.firewall.nft import Nft
-from multicast_harness._internal.net.protocols.firewall.nft_statements import expand_variables
-from multicast_harness._internal.net.protocols.firewall.nft_validation import NftValidator
-from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE
-from multicast_harness._internal.net.protocols.firewall.placement import misplaced_rules, placement_doubts
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    IP_FAMILIES,
-    Ruleset,
-    Tables,
-    UnsupportedRuleError,
-    loops,
-)
+from . import iptables
+from .iptables_validation import IptablesValidator
+from .nft import Nft
+from .nft_statements import expand_variables
+from .nft_validation import NftValidator
+from .packet import INTERFACE
+from .placement import misplaced_rules, placement_doubts
+from .rules import IP_FAMILIES, Ruleset, Tables, UnsupportedRuleError, loops
 
 if TYPE_CHECKING:
-    from multicast_harness._internal.net.protocols.firewall.commands import Command
+    from .commands import Command
 
 
 def load_ruleset(commands: Sequence[Command]) -> tuple[Ruleset, tuple[str, ...]]:

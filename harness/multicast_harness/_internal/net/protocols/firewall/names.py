@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterable
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, RangeCondition
 from multicast_harness._internal.net.wire.dscp import DSCP_NAMES
+from .conditions import Field, RangeCondition
 
 PROTOCOLS = {
     "hopopt": 0,

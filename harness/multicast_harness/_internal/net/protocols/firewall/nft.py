@@ -10,22 +10,10 @@ import re
 from collections.abc import Sequence
 from itertools import pairwise
 
-from multicast_harness._internal.net.protocols.firewall.nft_rules import read_rule
-from multicast_harness._internal.net.protocols.firewall.nft_sets import NamedSet, Sets, split_elements
-from multicast_harness._internal.net.protocols.firewall.nft_statements import (
-    Statement,
-    join_tokens,
-    properties_of,
-    statements,
-    unquoted,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    CONNTRACK_PRIORITY,
-    IP_HOOKS,
-    Chain,
-    Tables,
-    UnsupportedRuleError,
-)
+from .nft_rules import read_rule
+from .nft_sets import NamedSet, Sets, split_elements
+from .nft_statements import Statement, join_tokens, properties_of, statements, unquoted
+from .rules import CONNTRACK_PRIORITY, IP_HOOKS, Chain, Tables, UnsupportedRuleError
 
 _PRIORITIES = {"raw": -300, "mangle": -150, "dstnat": -100, "filter": 0, "security": 50, "srcnat": 100}
 _BRIDGE_PRIORITIES = {"dstnat": -300, "filter": -200, "out": 100, "srcnat": 300}

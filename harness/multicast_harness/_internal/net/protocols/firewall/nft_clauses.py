@@ -6,22 +6,15 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from functools import lru_cache
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Condition, Field, RangeCondition
-from multicast_harness._internal.net.protocols.firewall.names import ICMP_CODES, ICMPV6_CODES, TCP_FLAGS
-from multicast_harness._internal.net.protocols.firewall.nft_literals import DURATION, STRING, is_identifier
-from multicast_harness._internal.net.protocols.firewall.nft_rules import Clause
-from multicast_harness._internal.net.protocols.firewall.nft_selectors import HEADER_NEEDS, SELECTORS
-from multicast_harness._internal.net.protocols.firewall.nft_statements import unquoted
-from multicast_harness._internal.net.protocols.firewall.nft_values import (
-    Declaration,
-    have_overlap,
-    read_element,
-    read_elements,
-    read_value,
-    require,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
+from .conditions import Condition, Field, RangeCondition
+from .names import ICMP_CODES, ICMPV6_CODES, TCP_FLAGS
+from .nft_literals import DURATION, STRING, is_identifier
+from .nft_rules import Clause
+from .nft_selectors import HEADER_NEEDS, SELECTORS
+from .nft_statements import unquoted
+from .nft_values import Declaration, have_overlap, read_element, read_elements, read_value, require
+from .packet import TCP, UDP
+from .rules import FirewallRule
 
 _COUNT = r"[1-9]\d{0,3}"
 _RATE = (

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
+from .conditions import (
     AnyOf,
     Condition,
     Field,
@@ -22,31 +22,12 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     UnknownMatch,
     simple_conditions,
 )
-from multicast_harness._internal.net.protocols.firewall.names import header_condition
-from multicast_harness._internal.net.protocols.firewall.nft_selectors import (
-    HEADER_NEEDS,
-    IPV4,
-    IPV6,
-    SELECTORS,
-    UNKNOWN_SELECTOR,
-    Selector,
-)
-from multicast_harness._internal.net.protocols.firewall.nft_sets import (
-    NamedSet,
-    Sets,
-    join_value,
-    split_elements,
-    with_definitions,
-)
-from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement, unquoted
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    Action,
-    Effect,
-    FirewallRule,
-    UnknownAction,
-    UnsupportedRuleError,
-)
+from .names import header_condition
+from .nft_selectors import HEADER_NEEDS, IPV4, IPV6, SELECTORS, UNKNOWN_SELECTOR, Selector
+from .nft_sets import NamedSet, Sets, join_value, split_elements, with_definitions
+from .nft_statements import Statement, unquoted
+from .packet import ICMP, ICMPV6, IGMP
+from .rules import Action, Effect, FirewallRule, UnknownAction, UnsupportedRuleError
 
 _IP_VERSIONS = {"ip": 4, "ip6": 6}
 _VERDICTS = {

@@ -10,13 +10,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    Field,
-    NameCondition,
-    RangeCondition,
-    exactly,
-)
-from multicast_harness._internal.net.protocols.firewall.names import (
+from .conditions import Field, NameCondition, RangeCondition, exactly
+from .names import (
     ICMP_CODES,
     ICMP_TYPES,
     ICMPV6_CODES,
@@ -29,8 +24,8 @@ from multicast_harness._internal.net.protocols.firewall.names import (
     number,
     number_range,
 )
-from multicast_harness._internal.net.protocols.firewall.nft_statements import unquoted
-from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6, IGMP, AddressType
+from .nft_statements import unquoted
+from .packet import ICMP, ICMPV6, IGMP, AddressType
 
 Range = tuple[int, int]
 

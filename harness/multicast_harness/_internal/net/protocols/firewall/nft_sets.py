@@ -7,14 +7,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 
-from multicast_harness._internal.net.protocols.firewall.nft_selectors import SELECTORS
-from multicast_harness._internal.net.protocols.firewall.nft_statements import (
-    Statement,
-    join_tokens,
-    properties_of,
-    unquoted,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from .nft_selectors import SELECTORS
+from .nft_statements import Statement, join_tokens, properties_of, unquoted
+from .rules import UnsupportedRuleError
 
 _BY_TYPE = {selector.data_type: selector for selector in SELECTORS.values() if selector.data_type}
 _OTHER_TYPES = frozenset(

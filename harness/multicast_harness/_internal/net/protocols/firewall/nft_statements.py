@@ -12,8 +12,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.nft_literals import is_constant, is_identifier
-from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from .nft_literals import is_constant, is_identifier
+from .rules import UnsupportedRuleError
 
 _WORD = re.compile(
     r'(?P<skip>[^\S\n]+|\\\n|#[^\n]*)|"[^"\n]*"|\n|[!=<>]=|<<|>>|[{};,()=<>!&|^"]|[^\s{};,()=<>!&|^"#]+'

@@ -8,16 +8,12 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Mapping, Sequence
 
-from multicast_harness._internal.net.protocols.firewall.nft import Nft
-from multicast_harness._internal.net.protocols.firewall.nft_clauses import COUNTERS, ClauseValidator
-from multicast_harness._internal.net.protocols.firewall.nft_literals import DURATION, STRING
-from multicast_harness._internal.net.protocols.firewall.nft_rules import read_clauses
-from multicast_harness._internal.net.protocols.firewall.nft_statements import (
-    Statement,
-    properties_of,
-    syntax_doubts,
-)
-from multicast_harness._internal.net.protocols.firewall.nft_values import (
+from .nft import Nft
+from .nft_clauses import COUNTERS, ClauseValidator
+from .nft_literals import DURATION, STRING
+from .nft_rules import read_clauses
+from .nft_statements import Statement, properties_of, syntax_doubts
+from .nft_values import (
     MAX_KEY_PARTS,
     SELECTORS_BY_TYPE,
     Declaration,
@@ -26,8 +22,8 @@ from multicast_harness._internal.net.protocols.firewall.nft_values import (
     read_elements,
     require,
 )
-from multicast_harness._internal.net.protocols.firewall.placement import placement_doubts
-from multicast_harness._internal.net.protocols.firewall.rules import Tables
+from .placement import placement_doubts
+from .rules import Tables
 
 _NUMBER = r"(?:0|[1-9]\d{0,8})"
 _SET = {

@@ -10,17 +10,12 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.names import header_condition, number_range
-from multicast_harness._internal.net.protocols.firewall.nft_literals import (
-    MAC,
-    NUMERIC,
-    STRING,
-    is_identifier,
-)
-from multicast_harness._internal.net.protocols.firewall.nft_selectors import SELECTORS, Range
-from multicast_harness._internal.net.protocols.firewall.nft_sets import join_value
-from multicast_harness._internal.net.protocols.firewall.nft_statements import unquoted
+from .conditions import Field
+from .names import header_condition, number_range
+from .nft_literals import MAC, NUMERIC, STRING, is_identifier
+from .nft_selectors import SELECTORS, Range
+from .nft_sets import join_value
+from .nft_statements import unquoted
 
 SELECTORS_BY_TYPE = {
     "ipv4_addr": ("ip saddr", "ip daddr"),

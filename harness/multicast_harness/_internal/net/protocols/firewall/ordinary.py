@@ -4,18 +4,11 @@ from __future__ import annotations
 
 from functools import cached_property
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMP,
-    ICMPV6,
-    IGMP,
-    TCP,
-    UDP,
-    UNTRACKED_ICMPV6,
-)
-from multicast_harness._internal.net.protocols.firewall.packet_sets import Packets, describe_packet
-from multicast_harness._internal.net.protocols.firewall.packet_state import ACK, SYN
-from multicast_harness._internal.net.protocols.firewall.set_matching import OTHER_NAME, Matcher
+from .conditions import Field
+from .packet import ICMP, ICMPV6, IGMP, TCP, UDP, UNTRACKED_ICMPV6
+from .packet_sets import Packets, describe_packet
+from .packet_state import ACK, SYN
+from .set_matching import OTHER_NAME, Matcher
 
 _MULTICAST = {4: (0xE0 << 24, (0xF0 << 24) - 1), 6: (0xFF << 120, 2**128 - 1)}
 _RESERVED = {4: ((0, 2**24 - 1), (0xE0 << 24, 2**32 - 1)), 6: ((0, 0), _MULTICAST[6])}

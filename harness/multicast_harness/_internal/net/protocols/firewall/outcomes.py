@@ -10,15 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    Field,
-    NameCondition,
-    RangeCondition,
-    simple_conditions,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, UDP, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet, PacketState
-from multicast_harness._internal.net.protocols.firewall.rules import (
+from .conditions import Field, NameCondition, RangeCondition, simple_conditions
+from .packet import ICMPV6, IGMP, UDP, Direction, Packet
+from .packet_state import FlowContext, IpSet, PacketState
+from .rules import (
     HOOKS,
     MAX_RULES,
     ChainResult,

@@ -15,7 +15,7 @@ from collections.abc import Hashable, Iterable, Iterator, Mapping
 from ipaddress import IPv4Address, IPv6Address
 from typing import NamedTuple, NewType
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
+from .conditions import Field
 
 Packets = NewType("Packets", int)
 """The number of a set in its ``PacketSets``."""

@@ -9,23 +9,8 @@ from functools import cached_property
 from ipaddress import ip_network
 from typing import Protocol
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    AnyOf,
-    Condition,
-    Field,
-    MatchKind,
-    UnknownMatch,
-    simple_conditions,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    TCP,
-    Direction,
-    OwnAddress,
-    Packet,
-    State,
-    address_type,
-    link_type,
-)
+from .conditions import AnyOf, Condition, Field, MatchKind, UnknownMatch, simple_conditions
+from .packet import TCP, Direction, OwnAddress, Packet, State, address_type, link_type
 
 SYN, ACK = 0x02, 0x10
 _FRAGMENT_HEADER = 44

@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field
-from multicast_harness._internal.net.protocols.firewall.iptables import Restore
-from multicast_harness._internal.net.protocols.firewall.iptables_options import Spec
-from multicast_harness._internal.net.protocols.firewall.nft import Nft
-from multicast_harness._internal.net.protocols.firewall.nft_sets import with_definitions
-from multicast_harness._internal.net.protocols.firewall.nft_statements import Statement
-from multicast_harness._internal.net.protocols.firewall.placement import misplaced_rules
-from multicast_harness._internal.net.protocols.firewall.rules import (
+from .conditions import Field
+from .iptables import Restore
+from .iptables_options import Spec
+from .nft import Nft
+from .nft_sets import with_definitions
+from .nft_statements import Statement
+from .placement import misplaced_rules
+from .rules import (
     Action,
     Chain,
     Effect,

@@ -9,15 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import product
 
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    IP_HOOKS,
-    Chain,
-    Effect,
-    FirewallRule,
-    Tables,
-    loops,
-    reachable_rules,
-)
+from .rules import IP_HOOKS, Chain, Effect, FirewallRule, Tables, loops, reachable_rules
 
 _INCOMING = ("prerouting", "input", "forward")
 _ROUTED = ("forward", "output", "postrouting")

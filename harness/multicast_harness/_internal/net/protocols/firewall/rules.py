@@ -13,25 +13,9 @@ from enum import Enum, auto
 from functools import lru_cache
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
-    AnyOf,
-    Condition,
-    Field,
-    MatchKind,
-    UnknownMatch,
-    simple_conditions,
-)
-from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMP,
-    ICMPV6,
-    IGMP,
-    INTERFACE,
-    UDP,
-    Direction,
-    OwnAddress,
-    Packet,
-)
-from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet, PacketState
+from .conditions import AnyOf, Condition, Field, MatchKind, UnknownMatch, simple_conditions
+from .packet import ICMP, ICMPV6, IGMP, INTERFACE, UDP, Direction, OwnAddress, Packet
+from .packet_state import FlowContext, IpSet, PacketState
 
 CONNTRACK_PRIORITY = -200
 """The hook priority of connection tracking (NF_IP_PRI_CONNTRACK)."""

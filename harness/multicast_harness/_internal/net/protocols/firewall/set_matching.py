@@ -10,7 +10,7 @@ from bisect import bisect_left
 from collections.abc import Hashable, Iterable, Mapping
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import (
+from .conditions import (
     AnyOf,
     Condition,
     Field,
@@ -20,15 +20,9 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     UnknownMatch,
     simple_conditions,
 )
-from multicast_harness._internal.net.protocols.firewall.packet import AddressType, LinkType, State
-from multicast_harness._internal.net.protocols.firewall.packet_sets import (
-    ALL_PACKETS,
-    FIELDS,
-    NO_PACKETS,
-    Packets,
-    PacketSets,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
+from .packet import AddressType, LinkType, State
+from .packet_sets import ALL_PACKETS, FIELDS, NO_PACKETS, Packets, PacketSets
+from .rules import FirewallRule
 
 OTHER_NAME = "\0"
 """Stands for every name, or every ending of a name, that no rule mentions."""

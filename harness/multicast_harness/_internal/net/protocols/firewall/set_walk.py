@@ -10,21 +10,10 @@ from collections import Counter
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from typing import NamedTuple
 
-from multicast_harness._internal.net.protocols.firewall.conditions import Field, MatchKind
-from multicast_harness._internal.net.protocols.firewall.packet_sets import (
-    ALL_PACKETS,
-    NO_PACKETS,
-    Packets,
-    TooComplexError,
-)
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    Action,
-    Chain,
-    Effect,
-    FirewallRule,
-    modified_fields,
-)
-from multicast_harness._internal.net.protocols.firewall.set_matching import STATEFUL_KINDS, History, Matcher
+from .conditions import Field, MatchKind
+from .packet_sets import ALL_PACKETS, NO_PACKETS, Packets, TooComplexError
+from .rules import Action, Chain, Effect, FirewallRule, modified_fields
+from .set_matching import STATEFUL_KINDS, History, Matcher
 
 _MAX_VISITS = 500_000
 """The number of rules that one walker may visit. Repeated jumps can take exponential time."""

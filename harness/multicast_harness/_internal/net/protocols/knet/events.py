@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.probes.program import Event
 from multicast_harness._internal.net.wire.membership import Address
+from ..probes.program import Event
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -5,14 +5,8 @@ Times are counted from the start of the transport, in seconds or in ticks.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.knet.config import (
-    ROUNDING_S,
-    TICK_S,
-    LinkConfig,
-    first_tick_from,
-    last_tick_until,
-)
-from multicast_harness._internal.net.protocols.probes.program import Endpoint, Transmit
+from ..probes.program import Endpoint, Transmit
+from .config import ROUNDING_S, TICK_S, LinkConfig, first_tick_from, last_tick_until
 
 _BACKOFF = 10
 """The timeout multiplier at startup and after a link goes down. It decreases by 1 per second."""

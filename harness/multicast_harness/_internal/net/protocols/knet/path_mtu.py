@@ -11,18 +11,11 @@ import math
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.knet.config import (
-    ROUNDING_S,
-    TICK_S,
-    KnetConfig,
-    first_tick_from,
-    last_tick_until,
-    smallest_data_mtu,
-)
-from multicast_harness._internal.net.protocols.knet.events import MtuChanged
-from multicast_harness._internal.net.protocols.knet.link import Link
-from multicast_harness._internal.net.protocols.probes.program import Effect
 from multicast_harness._internal.net.wire import knet
+from ..probes.program import Effect
+from .config import ROUNDING_S, TICK_S, KnetConfig, first_tick_from, last_tick_until, smallest_data_mtu
+from .events import MtuChanged
+from .link import Link
 
 _MAX_PROBES = 29
 """The number of probes after which a search fails.

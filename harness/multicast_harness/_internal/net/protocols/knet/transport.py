@@ -11,28 +11,14 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.knet.config import (
-    ROUNDING_S,
-    TICK_S,
-    KnetConfig,
-    LinkPolicy,
-    last_tick_until,
-)
-from multicast_harness._internal.net.protocols.knet.events import LinkChanged
-from multicast_harness._internal.net.protocols.knet.link import Link
-from multicast_harness._internal.net.protocols.knet.path_mtu import PathMtuDiscovery
-from multicast_harness._internal.net.protocols.probes.program import (
-    Cast,
-    Effect,
-    Endpoint,
-    IncomingDatagram,
-    NetworkChanged,
-    SocketSpec,
-    Transmit,
-)
 from multicast_harness._internal.net.wire import knet
 from multicast_harness._internal.net.wire.knet import Data
 from multicast_harness._internal.net.wire.malformed import Malformed
+from ..probes.program import Cast, Effect, Endpoint, IncomingDatagram, NetworkChanged, SocketSpec, Transmit
+from .config import ROUNDING_S, TICK_S, KnetConfig, LinkPolicy, last_tick_until
+from .events import LinkChanged
+from .link import Link
+from .path_mtu import PathMtuDiscovery
 
 _MAX_SEQUENCE = 0xFFFF
 _MAX_FRAGMENTS = 255

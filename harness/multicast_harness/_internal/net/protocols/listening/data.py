@@ -11,7 +11,7 @@ from dataclasses import fields, is_dataclass
 from enum import Enum
 from ipaddress import IPv4Address, IPv6Address
 
-from multicast_harness._internal.net.protocols.listening.events import (
+from .events import (
     Event,
     GroupLeft,
     GroupReported,
@@ -23,7 +23,7 @@ from multicast_harness._internal.net.protocols.listening.events import (
     RouterSeen,
     StreamStarted,
 )
-from multicast_harness._internal.net.protocols.listening.summary import Summary
+from .summary import Summary
 
 Data = str | int | float | bool | None | list["Data"] | dict[str, "Data"]
 

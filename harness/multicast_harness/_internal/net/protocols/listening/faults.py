@@ -9,8 +9,6 @@ from __future__ import annotations
 
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening.frames import Frame
 from multicast_harness._internal.net.wire import ethernet, igmp, mld
 from multicast_harness._internal.net.wire.membership import (
     Address,
@@ -20,6 +18,8 @@ from multicast_harness._internal.net.wire.membership import (
     RecordReport,
     Report,
 )
+from ..dialect import Dialect
+from .frames import Frame
 
 
 def faults(frame: Frame, message: ControlFrame) -> tuple[str, ...]:

@@ -10,8 +10,9 @@ import math
 from collections.abc import Iterator
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.dialect import Dialect, is_link_local_group
-from multicast_harness._internal.net.protocols.listening.events import (
+from multicast_harness._internal.text import abbreviate, count
+from ..dialect import Dialect, is_link_local_group
+from .events import (
     Event,
     GroupLeft,
     GroupReported,
@@ -23,10 +24,10 @@ from multicast_harness._internal.net.protocols.listening.events import (
     RouterSeen,
     StreamStarted,
 )
-from multicast_harness._internal.net.protocols.listening.frames import Vlans
-from multicast_harness._internal.net.protocols.listening.listener import Listener
-from multicast_harness._internal.net.protocols.listening.queriers import QUERY_INTERVAL_S
-from multicast_harness._internal.net.protocols.listening.summary import (
+from .frames import Vlans
+from .listener import Listener
+from .queriers import QUERY_INTERVAL_S
+from .summary import (
     Group,
     NetworkSummary,
     OwnMembership,
@@ -36,7 +37,6 @@ from multicast_harness._internal.net.protocols.listening.summary import (
     StreamSummary,
     Summary,
 )
-from multicast_harness._internal.text import abbreviate, count
 
 _HERE = " (here)"
 _SHOWN_TIMES = 4

@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from functools import lru_cache
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire import ethernet, igmp, ipv4, ipv6, mld, pim
 from multicast_harness._internal.net.wire.malformed import Malformed, UnknownType
 from multicast_harness._internal.net.wire.membership import Address, ControlFrame
+from ..dialect import Dialect
 
 Vlans = tuple[int, ...]
 """The VLAN IDs of a frame's tags, outermost first. Empty if the frame is untagged."""

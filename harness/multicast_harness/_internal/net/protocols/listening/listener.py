@@ -11,34 +11,17 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.deadlines import earliest
-from multicast_harness._internal.net.protocols.dialect import Dialect, is_link_local_group
-from multicast_harness._internal.net.protocols.listening.events import Event, MalformedReceived, RouterSeen
-from multicast_harness._internal.net.protocols.listening.frames import (
-    Datagram,
-    Frame,
-    MalformedMessage,
-    Vlans,
-    read,
-)
-from multicast_harness._internal.net.protocols.listening.limits import (
-    MAX_ERROR_KINDS,
-    MAX_NETWORKS,
-    MAX_ROUTERS,
-    BoundedTable,
-)
-from multicast_harness._internal.net.protocols.listening.members import Members
-from multicast_harness._internal.net.protocols.listening.queriers import Queriers
-from multicast_harness._internal.net.protocols.listening.streams import Streams
-from multicast_harness._internal.net.protocols.listening.summary import (
-    NetworkSummary,
-    OmittedFrames,
-    OwnMembership,
-    RouterSummary,
-    Summary,
-)
 from multicast_harness._internal.net.wire.membership import Address, ControlFrame, Query
 from multicast_harness._internal.net.wire.pim import Hello
+from ..deadlines import earliest
+from ..dialect import Dialect, is_link_local_group
+from .events import Event, MalformedReceived, RouterSeen
+from .frames import Datagram, Frame, MalformedMessage, Vlans, read
+from .limits import MAX_ERROR_KINDS, MAX_NETWORKS, MAX_ROUTERS, BoundedTable
+from .members import Members
+from .queriers import Queriers
+from .streams import Streams
+from .summary import NetworkSummary, OmittedFrames, OwnMembership, RouterSummary, Summary
 
 ALL_PROTOCOLS = (Dialect.IGMP, Dialect.MLD)
 

@@ -12,24 +12,6 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.deadlines import Deadlines
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening.events import (
-    Event,
-    GroupLeft,
-    GroupReported,
-    MembershipExpired,
-)
-from multicast_harness._internal.net.protocols.listening.faults import faults
-from multicast_harness._internal.net.protocols.listening.frames import Frame, Vlans
-from multicast_harness._internal.net.protocols.listening.limits import (
-    MAX_GROUPS,
-    MAX_HOSTS,
-    MAX_SOURCES,
-    MAX_TIMESTAMPS,
-    BoundedTable,
-)
-from multicast_harness._internal.net.protocols.listening.summary import Group, ReportingHost
 from multicast_harness._internal.net.wire.membership import (
     Address,
     ControlFrame,
@@ -41,6 +23,13 @@ from multicast_harness._internal.net.wire.membership import (
     RecordType,
     Report,
 )
+from ..deadlines import Deadlines
+from ..dialect import Dialect
+from .events import Event, GroupLeft, GroupReported, MembershipExpired
+from .faults import faults
+from .frames import Frame, Vlans
+from .limits import MAX_GROUPS, MAX_HOSTS, MAX_SOURCES, MAX_TIMESTAMPS, BoundedTable
+from .summary import Group, ReportingHost
 
 Key = tuple[Vlans, Address]
 """A key that identifies a multicast group within a VLAN, as a pair of VLAN IDs and group address."""

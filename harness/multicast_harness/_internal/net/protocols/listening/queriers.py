@@ -10,24 +10,15 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.net.protocols.deadlines import earliest
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.election import Election
-from multicast_harness._internal.net.protocols.listening.events import (
-    Event,
-    QuerierChanged,
-    QuerierTimedOut,
-    QueryReceived,
-)
-from multicast_harness._internal.net.protocols.listening.faults import faults
-from multicast_harness._internal.net.protocols.listening.frames import Frame, Vlans
-from multicast_harness._internal.net.protocols.listening.limits import (
-    MAX_QUERIERS,
-    MAX_TIMESTAMPS,
-    BoundedTable,
-)
-from multicast_harness._internal.net.protocols.listening.summary import QuerierSummary
 from multicast_harness._internal.net.wire.membership import Address, ControlFrame, Query
+from ..deadlines import earliest
+from ..dialect import Dialect
+from ..election import Election
+from .events import Event, QuerierChanged, QuerierTimedOut, QueryReceived
+from .faults import faults
+from .frames import Frame, Vlans
+from .limits import MAX_QUERIERS, MAX_TIMESTAMPS, BoundedTable
+from .summary import QuerierSummary
 
 QUERY_INTERVAL_S, ROBUSTNESS, MAX_RESPONSE_S = 125.0, 2, 10.0
 """The default query interval, robustness variable and max response time (RFC 9776 sections 8.1 to 8.3)."""

@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.dialect import is_link_local_group
-from multicast_harness._internal.net.protocols.listening.events import Event, StreamStarted
-from multicast_harness._internal.net.protocols.listening.frames import Datagram, Frame, Vlans
-from multicast_harness._internal.net.protocols.listening.limits import MAX_STREAMS, BoundedTable
-from multicast_harness._internal.net.protocols.listening.summary import StreamSummary
 from multicast_harness._internal.net.wire.membership import Address
+from ..dialect import is_link_local_group
+from .events import Event, StreamStarted
+from .frames import Datagram, Frame, Vlans
+from .limits import MAX_STREAMS, BoundedTable
+from .summary import StreamSummary
 
 MembershipCheck = Callable[[Vlans, Address], bool | None]
 """A callback that returns whether this host is a member of a group, or None if the membership is unknown."""

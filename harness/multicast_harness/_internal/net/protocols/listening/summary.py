@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.listening.frames import Vlans
 from multicast_harness._internal.net.wire.membership import Address
+from ..dialect import Dialect
+from .frames import Vlans
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

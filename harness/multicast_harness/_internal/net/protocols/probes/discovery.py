@@ -9,7 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.probes.program import (
+from multicast_harness._internal.net.wire.discovery import DiscoveryMessage, pack, parse
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.membership import Address
+from .program import (
     AnswerReceived,
     Cast,
     Effect,
@@ -22,9 +25,6 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.wire.discovery import DiscoveryMessage, pack, parse
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

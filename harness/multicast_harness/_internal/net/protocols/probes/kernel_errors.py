@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.probes.errors import linux_error
-from multicast_harness._internal.net.protocols.probes.program import OutputLine
+from .errors import linux_error
+from .program import OutputLine
 
 
 def socket_error_lines(doing: str, error: int) -> list[OutputLine]:

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.probes.kernel_errors import socket_error_lines
-from multicast_harness._internal.net.protocols.probes.program import (
+from .kernel_errors import socket_error_lines
+from .program import (
     AnswerReceived,
     Cast,
     Effect,
@@ -21,8 +21,8 @@ from multicast_harness._internal.net.protocols.probes.program import (
     ProgramExited,
     SocketSpec,
 )
-from multicast_harness._internal.net.protocols.probes.ssmping_config import McFirstConfig
-from multicast_harness._internal.net.protocols.probes.ssmping_statistics import milliseconds
+from .ssmping_config import McFirstConfig
+from .ssmping_statistics import milliseconds
 
 __all__ = ["McFirst", "McFirstConfig"]
 

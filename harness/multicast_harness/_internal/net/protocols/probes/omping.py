@@ -21,24 +21,15 @@ import math
 import random
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.probes.errors import linux_error
-from multicast_harness._internal.net.protocols.probes.omping_config import (
-    OmpingConfig,
-    OmpingRole,
-    Peer,
-    TransportMethod,
-)
-from multicast_harness._internal.net.protocols.probes.omping_remote import Remote, Stage
-from multicast_harness._internal.net.protocols.probes.omping_server import Server
-from multicast_harness._internal.net.protocols.probes.omping_text import (
-    ALL_SENT,
-    NUMBERS_EXHAUSTED,
-    STOPPED_BY_SERVER,
-    VERSION_RECEIVED,
-    WAITING,
-    Lines,
-)
-from multicast_harness._internal.net.protocols.probes.program import (
+from multicast_harness._internal.net.wire import omping
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix
+from .errors import linux_error
+from .omping_config import OmpingConfig, OmpingRole, Peer, TransportMethod
+from .omping_remote import Remote, Stage
+from .omping_server import Server
+from .omping_text import ALL_SENT, NUMBERS_EXHAUSTED, STOPPED_BY_SERVER, VERSION_RECEIVED, WAITING, Lines
+from .program import (
     AnswerReceived,
     Cast,
     Effect,
@@ -50,9 +41,6 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.wire import omping
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix
 
 __all__ = ["Omping", "OmpingConfig", "OmpingRole", "Peer", "TransportMethod"]
 

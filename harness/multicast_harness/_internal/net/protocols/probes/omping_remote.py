@@ -10,8 +10,8 @@ import math
 from array import array
 from enum import Enum
 
-from multicast_harness._internal.net.protocols.probes.omping_config import OmpingConfig, Peer
-from multicast_harness._internal.net.protocols.probes.program import Cast, Endpoint, PeerStatistics
+from .omping_config import OmpingConfig, Peer
+from .program import Cast, Endpoint, PeerStatistics
 
 ALLOWANCE_BYTES = 256
 """The number of bytes by which omping's unicast traffic to a configured peer may exceed the traffic from that

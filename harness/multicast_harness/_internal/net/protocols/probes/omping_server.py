@@ -11,18 +11,13 @@ from __future__ import annotations
 import math
 import random
 
-from multicast_harness._internal.net.protocols.probes.omping_config import OmpingConfig
-from multicast_harness._internal.net.protocols.probes.omping_remote import Remote
-from multicast_harness._internal.net.protocols.probes.program import (
-    Effect,
-    Endpoint,
-    IncomingDatagram,
-    Transmit,
-)
 from multicast_harness._internal.net.wire import omping
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix, Stamp
+from .omping_config import OmpingConfig
+from .omping_remote import Remote
+from .program import Effect, Endpoint, IncomingDatagram, Transmit
 
 SERVER_INFO = b"omping 0.0.5"
 """The server version reported to peers. It names the omping release whose protocol this module implements."""

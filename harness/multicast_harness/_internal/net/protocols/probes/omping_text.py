@@ -6,10 +6,10 @@ of -2147483648 %, whereas this implementation prints 0 %.
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.probes.omping_config import TransportMethod
-from multicast_harness._internal.net.protocols.probes.omping_remote import AnswerCounters, Remote
-from multicast_harness._internal.net.protocols.probes.program import Cast, OutputLine
 from multicast_harness._internal.net.wire.membership import Address
+from .omping_config import TransportMethod
+from .omping_remote import AnswerCounters, Remote
+from .program import Cast, OutputLine
 
 WAITING = "waiting for response msg"
 STOPPED_BY_SERVER = "server told us to stop"

@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.probes.program import Cast
+from .program import Cast
 
 _MS = 1000.0
 

@@ -15,8 +15,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Protocol
 
-from multicast_harness._internal.net.protocols.probes.cast import Cast as Cast  # noqa: PLC0414  part of this interface
 from multicast_harness._internal.net.wire.membership import Address
+from .cast import Cast as Cast  # noqa: PLC0414  part of this interface
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -13,8 +13,12 @@ from __future__ import annotations
 import errno
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.probes.kernel_errors import socket_error_lines
-from multicast_harness._internal.net.protocols.probes.program import (
+from multicast_harness._internal.net.wire import ssmping
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.net.wire.ssmping import Echo
+from .kernel_errors import socket_error_lines
+from .program import (
     AnswerReceived,
     Cast,
     Effect,
@@ -27,17 +31,9 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.protocols.probes.ssmping_config import (
-    DEFAULT_HOPS,
-    SsmpingConfig,
-    SsmpingServerConfig,
-)
-from multicast_harness._internal.net.protocols.probes.ssmping_server import SsmpingServer
-from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics, milliseconds
-from multicast_harness._internal.net.wire import ssmping
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.net.wire.ssmping import Echo
+from .ssmping_config import DEFAULT_HOPS, SsmpingConfig, SsmpingServerConfig
+from .ssmping_server import SsmpingServer
+from .ssmping_statistics import AnswerStatistics, milliseconds
 
 __all__ = ["SsmpingClient", "SsmpingConfig", "SsmpingServer", "SsmpingServerConfig"]
 

@@ -11,20 +11,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.probes.kernel_errors import socket_error_lines
-from multicast_harness._internal.net.protocols.probes.program import (
-    Effect,
-    Endpoint,
-    IncomingDatagram,
-    OutputLine,
-    ProgramExited,
-    SocketSpec,
-    Transmit,
-)
-from multicast_harness._internal.net.protocols.probes.ssmping_config import SsmpingServerConfig
 from multicast_harness._internal.net.wire import ssmping
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.ssmping import DEFAULT_GROUPS, RequestOptions
+from .kernel_errors import socket_error_lines
+from .program import Effect, Endpoint, IncomingDatagram, OutputLine, ProgramExited, SocketSpec, Transmit
+from .ssmping_config import SsmpingServerConfig
 
 _BURST = 3
 """The number of enlarged answers that ssmpingd may send to one client in a burst.

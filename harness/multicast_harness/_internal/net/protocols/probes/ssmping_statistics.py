@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.net.protocols.probes.program import Cast, PeerStatistics
 from multicast_harness._internal.net.wire.membership import Address
+from .program import Cast, PeerStatistics
 
 _DUPLICATE_WINDOW = 100
 """The size of the table that detects duplicate answers.

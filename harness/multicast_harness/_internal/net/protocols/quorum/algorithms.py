@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.probes.program import Endpoint
-from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig
-from multicast_harness._internal.net.protocols.quorum.connection import Connection
 from multicast_harness._internal.net.wire.quorum import NO_RING, DeviceMessage, Kind, Ring
+from ..probes.program import Endpoint
+from .config import DeviceConfig
+from .connection import Connection
 
 
 @dataclass(slots=True, kw_only=True)

@@ -4,19 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.probes.program import (
-    Effect,
-    Endpoint,
-    IncomingDatagram,
-    NetworkChanged,
-    SocketSpec,
-    Transmit,
-)
-from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
-from multicast_harness._internal.net.protocols.quorum.service import QuorumService
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.quorum import NodeInfo, pack_node_info, parse_node_info
+from ..probes.program import Effect, Endpoint, IncomingDatagram, NetworkChanged, SocketSpec, Transmit
+from .config import QuorumConfig
+from .service import QuorumService
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

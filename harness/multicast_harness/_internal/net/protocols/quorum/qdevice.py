@@ -8,10 +8,10 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 
-from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig
-from multicast_harness._internal.net.protocols.quorum.connection import Connection
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.quorum import NO_RING, DeviceMessage, Kind, Ring, parse_segment
+from .config import DeviceConfig
+from .connection import Connection
 
 _RECONNECT_SHARE = 0.45
 """The mean of qdevice's random delay before it reconnects, as a fraction of the poll interval."""

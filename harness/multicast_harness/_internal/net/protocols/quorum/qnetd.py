@@ -5,7 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from multicast_harness._internal.net.protocols.probes.program import (
+from multicast_harness._internal.net.wire.malformed import Malformed
+from multicast_harness._internal.net.wire.quorum import DeviceMessage, Kind, parse_segment
+from ..probes.program import (
     Effect,
     Endpoint,
     IncomingDatagram,
@@ -14,15 +16,9 @@ from multicast_harness._internal.net.protocols.probes.program import (
     SocketSpec,
     Transmit,
 )
-from multicast_harness._internal.net.protocols.quorum.algorithms import (
-    Client,
-    FiftyFiftySplit,
-    LastManStanding,
-)
-from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig
-from multicast_harness._internal.net.protocols.quorum.connection import Connection
-from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.quorum import DeviceMessage, Kind, parse_segment
+from .algorithms import Client, FiftyFiftySplit, LastManStanding
+from .config import DeviceConfig
+from .connection import Connection
 
 _DEAD_PEER_HEARTBEATS = 1.5
 """The number of heartbeat intervals without a message after which qnetd drops a client."""

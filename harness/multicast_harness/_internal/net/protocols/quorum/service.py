@@ -10,11 +10,11 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.probes.program import Event
-from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
-from multicast_harness._internal.net.protocols.quorum.qdevice import QDevice
-from multicast_harness._internal.net.protocols.quorum.votequorum import VoteQuorum
 from multicast_harness._internal.net.wire.quorum import NO_RING, NodeInfo, Ring
+from ..probes.program import Event
+from .config import QuorumConfig
+from .qdevice import QDevice
+from .votequorum import VoteQuorum
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

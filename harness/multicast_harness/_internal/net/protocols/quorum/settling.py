@@ -12,15 +12,10 @@ from dataclasses import dataclass
 from functools import lru_cache
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.net.protocols.probes.program import (
-    Effect,
-    Endpoint,
-    IncomingDatagram,
-    Transmit,
-)
-from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig, QuorumConfig
-from multicast_harness._internal.net.protocols.quorum.qnetd import QNetd
-from multicast_harness._internal.net.protocols.quorum.service import QuorumService
+from ..probes.program import Effect, Endpoint, IncomingDatagram, Transmit
+from .config import DeviceConfig, QuorumConfig
+from .qnetd import QNetd
+from .service import QuorumService
 
 _LOCAL = IPv4Address("127.0.0.1")
 _DEVICE_TIMEOUTS = 6

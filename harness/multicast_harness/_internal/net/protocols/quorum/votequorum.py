@@ -9,8 +9,8 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.net.protocols.quorum.config import QuorumConfig
 from multicast_harness._internal.net.wire.quorum import NO_RING, NodeInfo, Ring
+from .config import QuorumConfig
 
 
 @dataclass(slots=True)

@@ -6,18 +6,12 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerReceived,
-    Cast,
-    Event,
-    PeerStatistics,
-    RequestSentToAll,
-)
-from multicast_harness._internal.net.protocols.totem.effects import Delivered
-from multicast_harness._internal.net.protocols.totem.effects import Effect as RingEffect
-from multicast_harness._internal.net.protocols.totem.node import TotemNode
-from multicast_harness._internal.net.protocols.totem.packing import Assembler
 from multicast_harness._internal.net.wire.membership import Address
+from ..probes.program import AnswerReceived, Cast, Event, PeerStatistics, RequestSentToAll
+from .effects import Delivered
+from .effects import Effect as RingEffect
+from .node import TotemNode
+from .packing import Assembler
 
 _NUMBER_BYTES = 4
 _SPREAD, _MAX_SPREAD_S, _STEP_S = 0.1, 0.5, 0.1

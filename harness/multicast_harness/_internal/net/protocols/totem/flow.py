@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
 from multicast_harness._internal.net.wire.totem import Token
+from .config import TotemConfig
 
 
 class FlowControl:

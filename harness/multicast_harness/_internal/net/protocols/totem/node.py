@@ -19,25 +19,6 @@ from dataclasses import replace
 from enum import Enum
 from typing import assert_never
 
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.effects import (
-    Delivered,
-    Effect,
-    Gathering,
-    GatherReason,
-    Reopen,
-    RetransmitRequested,
-    RingInstalled,
-    SendToAll,
-    SendToNode,
-)
-from multicast_harness._internal.net.protocols.totem.flow import FlowControl
-from multicast_harness._internal.net.protocols.totem.gather import Gather
-from multicast_harness._internal.net.protocols.totem.messages import MessageLog
-from multicast_harness._internal.net.protocols.totem.pace import Pace
-from multicast_harness._internal.net.protocols.totem.packing import Packer
-from multicast_harness._internal.net.protocols.totem.recovery import Recovery, add_old_state
-from multicast_harness._internal.net.protocols.totem.repair import Repair
 from multicast_harness._internal.net.wire.totem import (
     CommitToken,
     HoldCancel,
@@ -49,6 +30,25 @@ from multicast_harness._internal.net.wire.totem import (
     RingId,
     Token,
 )
+from .config import TotemConfig
+from .effects import (
+    Delivered,
+    Effect,
+    Gathering,
+    GatherReason,
+    Reopen,
+    RetransmitRequested,
+    RingInstalled,
+    SendToAll,
+    SendToNode,
+)
+from .flow import FlowControl
+from .gather import Gather
+from .messages import MessageLog
+from .pace import Pace
+from .packing import Packer
+from .recovery import Recovery, add_old_state
+from .repair import Repair
 
 _FROM_OTHERS = frozenset({GatherReason.JOIN, GatherReason.MERGE, GatherReason.FOREIGN_MESSAGE})
 _RING_STEP = 4

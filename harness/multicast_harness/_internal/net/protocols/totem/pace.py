@@ -12,8 +12,8 @@ from __future__ import annotations
 
 import math
 
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
 from multicast_harness._internal.net.wire.totem import Token
+from .config import TotemConfig
 
 _BUSY_VISITS = 3
 _MODULUS = 1 << 32

@@ -12,26 +12,18 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache
 
-from multicast_harness._internal.net.protocols.probes.program import (
-    Effect,
-    Event,
-    IncomingDatagram,
-    Join,
-    Leave,
-    ProgramExited,
-    SocketSpec,
-)
-from multicast_harness._internal.net.protocols.quorum.layer import QuorumLayer
-from multicast_harness._internal.net.protocols.totem import effects as ring
-from multicast_harness._internal.net.protocols.totem.application import Application
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.node import TotemNode
-from multicast_harness._internal.net.protocols.totem.packing import Packer, fragment, payload_capacity
-from multicast_harness._internal.net.protocols.totem.transport import Transport, UdpTransport
 from multicast_harness._internal.net.wire import totem
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.quorum import NODE_INFO_PREFIX
+from ..probes.program import Effect, Event, IncomingDatagram, Join, Leave, ProgramExited, SocketSpec
+from ..quorum.layer import QuorumLayer
+from . import effects as ring
+from .application import Application
+from .config import TotemConfig
+from .node import TotemNode
+from .packing import Packer, fragment, payload_capacity
+from .transport import Transport, UdpTransport
 
 REAL_HOP_S = 0.0006
 """The time, in seconds, that a real Totem token takes from one node to the next.

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import replace
 
-from multicast_harness._internal.net.protocols.totem.messages import MessageLog
 from multicast_harness._internal.net.wire import totem
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.totem import CommitToken, Multicast, OldState, RingId, Token
+from .messages import MessageLog
 
 _INSTALLED, _SETTLED, _ROTATIONS = 2, 3, 2
 """Thresholds for finishing Totem recovery, measured in consecutive visits of the token to a node.

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from itertools import islice
 
-from multicast_harness._internal.net.protocols.totem.config import TotemConfig
-from multicast_harness._internal.net.protocols.totem.messages import MessageLog
 from multicast_harness._internal.net.wire.totem import MAX_RETRANSMITS, NO_NODE, Multicast, Token
+from .config import TotemConfig
+from .messages import MessageLog
 
 
 class Repair:

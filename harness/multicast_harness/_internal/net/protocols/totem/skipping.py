@@ -14,10 +14,10 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.net.protocols.probes.program import Event
-from multicast_harness._internal.net.protocols.totem.effects import Delivered, Effect, SendToAll, SendToNode
-from multicast_harness._internal.net.protocols.totem.node import State
-from multicast_harness._internal.net.protocols.totem.program import ClusterNode
+from ..probes.program import Event
+from .effects import Delivered, Effect, SendToAll, SendToNode
+from .node import State
+from .program import ClusterNode
 
 _JOIN_ROUNDS = 2.5
 """The number of join intervals without a state change after which join messages are suspended."""

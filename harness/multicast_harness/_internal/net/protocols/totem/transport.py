@@ -11,17 +11,9 @@ import math
 from dataclasses import replace
 from typing import Protocol
 
-from multicast_harness._internal.net.protocols.probes.program import (
-    Cast,
-    Effect,
-    Endpoint,
-    IncomingDatagram,
-    Join,
-    SocketSpec,
-    Transmit,
-)
-from multicast_harness._internal.net.protocols.totem.group import message_port
 from multicast_harness._internal.net.wire.membership import Address
+from ..probes.program import Cast, Effect, Endpoint, IncomingDatagram, Join, SocketSpec, Transmit
+from .group import message_port
 
 _UNICAST_HOPS = 64
 

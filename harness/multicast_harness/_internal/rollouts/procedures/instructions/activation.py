@@ -11,18 +11,18 @@ from dataclasses import dataclass, field, replace
 from typing import assert_never
 
 from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.rollouts.procedures.instructions.files import quote
-from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import (
+from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
+from multicast_harness._internal.site.hosts import BRIDGE_PORT, HostRoute
+from ..ordering.kernel_state import (
     BOND_RESTART_DEFAULTS,
     BOND_RESTART_OPTIONS,
     NetworkChange,
     has_new_mtu,
     started_interfaces,
 )
-from multicast_harness._internal.rollouts.procedures.ordering.restarts import NetworkTool, Restarts
-from multicast_harness._internal.site.devices import STANDARD_MTU
-from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
-from multicast_harness._internal.site.hosts import BRIDGE_PORT, HostRoute
+from ..ordering.restarts import NetworkTool, Restarts
+from .files import quote
 
 _IF_PRESENT = "2>/dev/null || true"
 _SETTLING = "sleep 3  # networkd configures the links in the background"

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.access import nodes_without_ssh
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock
 from multicast_harness._internal.text import join_names
+from .model import CommandBlock
 
 
 def with_console_notes(

@@ -7,12 +7,8 @@ unless its quotation begins on the same line.
 
 from __future__ import annotations
 
-from multicast_harness._internal.rollouts.procedures.instructions.file_texts import (
-    BEFORE_COMMENT,
-    CEPH_SETTING,
-    NO_SETTING,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.model import ShellFunction
+from .file_texts import BEFORE_COMMENT, CEPH_SETTING, NO_SETTING
+from .model import ShellFunction
 
 BACKUP_FOLDER = "/var/backups/mcast"
 IS_INSTALLED = 'cmp -s "$file" $backup/new'

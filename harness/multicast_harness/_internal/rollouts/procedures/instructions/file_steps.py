@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.rollouts.procedures.instructions.files import (
+from multicast_harness._internal.site.host_files import HostFile
+from .files import (
     FileChange,
     change_lines,
     changed_lines,
@@ -19,14 +20,8 @@ from multicast_harness._internal.rollouts.procedures.instructions.files import (
     undo_lines,
     write_lines,
 )
-from multicast_harness._internal.rollouts.procedures.instructions.kernel_checks import with_functions
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    ONLY_WAITS,
-    CommandBlock,
-    Instructions,
-    Outline,
-)
-from multicast_harness._internal.site.host_files import HostFile
+from .kernel_checks import with_functions
+from .model import ONLY_WAITS, CommandBlock, Instructions, Outline
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -16,8 +16,9 @@ from dataclasses import dataclass
 from difflib import unified_diff
 from functools import cached_property
 
-from multicast_harness._internal.rollouts.procedures.instructions import file_functions as functions
-from multicast_harness._internal.rollouts.procedures.instructions.file_texts import (
+from multicast_harness._internal.secrets import HIDDEN
+from . import file_functions as functions
+from .file_texts import (
     FileLine,
     FileSyntax,
     FileText,
@@ -27,13 +28,8 @@ from multicast_harness._internal.rollouts.procedures.instructions.file_texts imp
     print_rule,
     show_edits,
 )
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    ChangedLines,
-    ShellFunction,
-    StepFile,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.shell import define
-from multicast_harness._internal.secrets import HIDDEN
+from .model import ChangedLines, ShellFunction, StepFile
+from .shell import define
 
 UPLOAD_FOLDER = "/root"
 PRIVATE_MODE = 0o600

@@ -20,31 +20,18 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
 )
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.firewall_service import (
-    NFTABLES_SERVICE,
-    FirewallService,
-    firewall_service,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.file_steps import (
-    Loading,
-    changed_files,
-    file_instructions,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.files import FileChange, quote
-from multicast_harness._internal.rollouts.procedures.instructions.kernel_checks import lacks, shows
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    CommandBlock,
-    CommandKind,
-    Instructions,
-    ShellFunction,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.shell import define
-from multicast_harness._internal.rollouts.procedures.ordering.proxmox import writing_node
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.firewall import Table
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.ufw_files import UFW_FILES
+from ..ordering.proxmox import writing_node
+from ..ordering.steps import StepTransition
+from .cluster.firewall_service import NFTABLES_SERVICE, FirewallService, firewall_service
+from .file_steps import Loading, changed_files, file_instructions
+from .files import FileChange, quote
+from .kernel_checks import lacks, shows
+from .model import CommandBlock, CommandKind, Instructions, ShellFunction
+from .shell import define
 
 _PROXMOX_FOLDER, _FIREWALLD_FOLDER = "/etc/pve/", "/etc/firewalld/"
 _IPTABLES_TOOLS = ("iptables", "ip6tables")

@@ -6,16 +6,13 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.rollouts.procedures.instructions.files import quote
-from multicast_harness._internal.rollouts.procedures.instructions.model import ShellFunction
-from multicast_harness._internal.rollouts.procedures.instructions.shell import define
-from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import (
-    NetworkChange,
-    has_new_mtu,
-)
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
 from multicast_harness._internal.site.hosts import HostRoute
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, vlans
+from ..ordering.kernel_state import NetworkChange, has_new_mtu
+from .files import quote
+from .model import ShellFunction
+from .shell import define
 
 _HAS = ShellFunction(
     usage="has TEXT COMMAND...: test whether the output of a command contains some words.",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import Requirement
+from .requirements import Requirement
 
 
 class CommandKind(StrEnum):

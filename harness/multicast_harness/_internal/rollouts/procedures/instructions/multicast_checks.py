@@ -10,21 +10,13 @@ import math
 from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.multicast import MulticastDelivery, ReceivedQueries
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    WAIT_S,
-    await_block,
-    recovery_limit_s,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.files import quote
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    ONLY_WAITS,
-    CommandBlock,
-    ShellFunction,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import QueryRequirement
-from multicast_harness._internal.rollouts.procedures.instructions.shell import define
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
+from ..ordering.assessments import assessment_of
+from ..ordering.steps import StepAction, StepTransition
+from .cluster.checks import WAIT_S, await_block, recovery_limit_s
+from .files import quote
+from .model import ONLY_WAITS, CommandBlock, ShellFunction
+from .requirements import QueryRequirement
+from .shell import define
 
 _ATTEMPT_S = 4
 _RUN_PYTHON = ShellFunction(

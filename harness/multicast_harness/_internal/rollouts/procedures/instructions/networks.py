@@ -8,36 +8,17 @@ from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.rollouts.procedures.instructions import activation
-from multicast_harness._internal.rollouts.procedures.instructions.file_steps import (
-    Loading,
-    SplitBlock,
-    changed_files,
-    file_instructions,
-    split_block,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.files import PRIVATE_MODE, FileChange
-from multicast_harness._internal.rollouts.procedures.instructions.kernel_checks import (
-    kernel_checks,
-    shows,
-    with_functions,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    CommandBlock,
-    CommandKind,
-    Instructions,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
-from multicast_harness._internal.rollouts.procedures.ordering.restarts import (
-    NetworkTool,
-    Restarts,
-    decide_restarts,
-    usual_tool,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.host_files import HOSTS_FILE
 from multicast_harness._internal.text import join_names
+from ..ordering.kernel_state import NetworkChange
+from ..ordering.restarts import NetworkTool, Restarts, decide_restarts, usual_tool
+from ..ordering.steps import StepTransition
+from . import activation
+from .file_steps import Loading, SplitBlock, changed_files, file_instructions, split_block
+from .files import PRIVATE_MODE, FileChange
+from .kernel_checks import kernel_checks, shows, with_functions
+from .model import CommandBlock, CommandKind, Instructions
 
 _PRIVATE_FILE = re.compile(r"/system-connections/|/netplan/")
 NO_PENDING_CHANGES = (

@@ -11,17 +11,13 @@ from multicast_harness._internal.changes.needs.tracer import Tracer
 from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, Uplink
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    LONG_WAIT_S,
-    WAIT_S,
-    await_block,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.files import quote
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import PingRequirement
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.transients import list_phases
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from ..ordering.steps import StepAction, StepTransition
+from ..ordering.transients import list_phases
+from .cluster.checks import LONG_WAIT_S, WAIT_S, await_block
+from .files import quote
+from .model import CommandBlock
+from .requirements import PingRequirement
 
 _PING_TRIES = 30
 """A lost ping and the pause after it take two seconds."""

@@ -9,13 +9,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.access import nodes_without_ssh
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock
-from multicast_harness._internal.rollouts.procedures.instructions.networks import split_host_change
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    StepAction,
-    StepTransition,
-    perform,
-)
+from ..ordering.steps import StepAction, StepTransition, perform
+from .model import CommandBlock
+from .networks import split_host_change
 
 
 def with_prepared_files(

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, ShellFunction
+from .model import CommandBlock, ShellFunction
 
 MISSING_FUNCTIONS = "paste the shell functions first"
 DEFAULT_TRIES = 60

@@ -8,43 +8,25 @@ from dataclasses import replace
 from itertools import groupby
 
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.instructions.cluster import (
+from ..ordering.assessments import assessment_of
+from ..ordering.steps import Operation, StepAction, StepTransition, perform
+from .cluster import (
     cluster_instructions,
     health_blocks,
     health_checks,
     with_firewall_stopped,
     with_write_waits,
 )
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.guests import uplink_notes
-from multicast_harness._internal.rollouts.procedures.instructions.console import with_console_notes
-from multicast_harness._internal.rollouts.procedures.instructions.firewalls import firewall_instructions
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    CommandBlock,
-    CommandKind,
-    Instructions,
-    Outline,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.multicast_checks import multicast_checks
-from multicast_harness._internal.rollouts.procedures.instructions.networks import network_instructions
-from multicast_harness._internal.rollouts.procedures.instructions.path_checks import (
-    interrupted_cards,
-    member_checks,
-    member_guards,
-    path_checks,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.preparation import with_prepared_files
-from multicast_harness._internal.rollouts.procedures.instructions.shell import in_subshell
-from multicast_harness._internal.rollouts.procedures.instructions.switches import (
-    confirmations,
-    switch_instructions,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    Operation,
-    StepAction,
-    StepTransition,
-    perform,
-)
+from .cluster.guests import uplink_notes
+from .console import with_console_notes
+from .firewalls import firewall_instructions
+from .model import CommandBlock, CommandKind, Instructions, Outline
+from .multicast_checks import multicast_checks
+from .networks import network_instructions
+from .path_checks import interrupted_cards, member_checks, member_guards, path_checks
+from .preparation import with_prepared_files
+from .shell import in_subshell
+from .switches import confirmations, switch_instructions
 
 _Writer = Callable[[StepTransition], Instructions]
 _CONNECTIVITY_ACTIONS = (StepAction.SWITCH, StepAction.NETWORK, StepAction.CABLES, StepAction.FIREWALL)

@@ -16,15 +16,12 @@ from multicast_harness._internal.emit.model import Kind, Scope, StateCheck
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.site_network.hosts import Bundling
 from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, CommandKind
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import (
-    applied_effects,
-    switch_outages,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.transients import port_vlans
 from multicast_harness._internal.site.devices import Device, vlan_subject
 from multicast_harness._internal.text import join_names
+from ..ordering.assessments import assessment_of
+from ..ordering.switch_effects import applied_effects, switch_outages
+from ..ordering.transients import port_vlans
+from .model import CommandBlock, CommandKind
 
 _PARTIAL_LINES = "Each text may be a part of a longer line, and the spacing may differ."
 _OTHER_QUERIER = "Another device may be the querier, so check only that the output names an elected querier."

@@ -19,32 +19,15 @@ from multicast_harness._internal.emit.differences import (
 )
 from multicast_harness._internal.emit.model import Effect, Scope
 from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    CommandBlock,
-    CommandKind,
-    Instructions,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.switch_checks import (
-    member_check,
-    state_checks,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.multicast_templates import (
-    SESSIONS,
-    multicast_steps,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.switch_commands import (
-    ChosenCommands,
-    choose_commands,
-    switch_changes,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import (
-    applied_effects,
-    switch_outages,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.switch_settings import settings_to_change
 from multicast_harness._internal.text import join_names
+from ..ordering.assessments import assessment_of
+from ..ordering.multicast_templates import SESSIONS, multicast_steps
+from ..ordering.steps import StepTransition
+from ..ordering.switch_commands import ChosenCommands, choose_commands, switch_changes
+from ..ordering.switch_effects import applied_effects, switch_outages
+from ..ordering.switch_settings import settings_to_change
+from .model import CommandBlock, CommandKind, Instructions
+from .switch_checks import member_check, state_checks
 
 _NO_COMMANDS = "Enter no commands, because this step changes no line of the configuration."
 _IN_PLACE_NOTE = (

@@ -5,15 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from multicast_harness._internal.rollouts.procedures.ordering.procedures import (
-    RolloutProcedure,
-    with_device_removed,
-    with_full_stop,
-    with_temporary_link,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, OrderSearch
-from multicast_harness._internal.rollouts.procedures.ordering.steps import final_state
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
+from .procedures import RolloutProcedure, with_device_removed, with_full_stop, with_temporary_link
+from .search import Goal, OrderSearch
+from .steps import final_state
+from .syntax import StepParser
 
 
 class AlternativeProcedure(NamedTuple):

@@ -10,18 +10,13 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.emit.differences import settings_differ, supports
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import restarted_ports
-from multicast_harness._internal.rollouts.procedures.ordering.switch_settings import (
-    ChangedLine,
-    changed_lines,
-    changed_ports,
-    settings_to_change,
-)
 from multicast_harness._internal.scenario.cluster_config.editing import file_text
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port, vlan_subject
 from multicast_harness._internal.site.host_files import files_differ
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
+from .switch_effects import restarted_ports
+from .switch_settings import ChangedLine, changed_lines, changed_ports, settings_to_change
 
 
 def network_differs(state: SiteState, goal: SiteState, name: str) -> bool:

@@ -13,14 +13,14 @@ from multicast_harness._internal.changes.change_check.line_diff import Unverifie
 from multicast_harness._internal.changes.change_check.needs_check import OrderFindings
 from multicast_harness._internal.changes.needs.reloading import fixed_changes
 from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.differences import switch_differs
-from multicast_harness._internal.rollouts.procedures.ordering.reconvergence import reconvergence_assumptions
-from multicast_harness._internal.rollouts.procedures.ordering.search import Goal, Order, OrderSearch
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
-from multicast_harness._internal.rollouts.procedures.ordering.vpc_suspension import suspension_assumptions
 from multicast_harness._internal.text import join_names
+from .assessments import assessment_of
+from .differences import switch_differs
+from .reconvergence import reconvergence_assumptions
+from .search import Goal, Order, OrderSearch
+from .steps import StepAction
+from .syntax import StepParser
+from .vpc_suspension import suspension_assumptions
 
 _LABEL = "a step of the change"
 _REHEARSE = "run mcast rehearse for a procedure"

@@ -7,13 +7,9 @@ from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.switching import Outage
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.transients import (
-    TransientPhase,
-    list_phases,
-    spare_time_s,
-)
+from .assessments import assessment_of
+from .steps import StepTransition
+from .transients import TransientPhase, list_phases, spare_time_s
 
 
 def may_lose_quorum(transition: StepTransition, outage: Outage, length_s: float) -> bool:

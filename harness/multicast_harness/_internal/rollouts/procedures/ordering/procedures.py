@@ -12,33 +12,19 @@ from multicast_harness._internal.changes.needs.state import (
     link_addresses,
 )
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.rollouts.procedures.ordering import differences, proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.config_versions import is_newer
-from multicast_harness._internal.rollouts.procedures.ordering.safety import predict_harm
-from multicast_harness._internal.rollouts.procedures.ordering.search import (
-    Goal,
-    OrderSearch,
-    shared_firewall_step,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    Operation,
-    RolloutStep,
-    StepAction,
-    StepTransition,
-    final_state,
-    perform,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import (
-    StepParser,
-    raised_version,
-)
 from multicast_harness._internal.scenario.cluster_config.editing import (
     with_link,
     with_version,
     without_device,
 )
 from multicast_harness._internal.site.cluster import MAX_LINKS, ClusterConfig, Transport
+from . import differences, proxmox
+from .assessments import assessment_of
+from .config_versions import is_newer
+from .safety import predict_harm
+from .search import Goal, OrderSearch, shared_firewall_step
+from .steps import Operation, RolloutStep, StepAction, StepTransition, final_state, perform
+from .syntax import StepParser, raised_version
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

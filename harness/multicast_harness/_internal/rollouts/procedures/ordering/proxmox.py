@@ -15,10 +15,10 @@ from multicast_harness._internal.changes.needs.state import (
     cluster_nodes,
     is_same_config,
 )
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.config_versions import is_newer
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.text import join_names
+from .assessments import assessment_of
+from .config_versions import is_newer
 
 _FIREWALL = "pve-firewall"
 _DEVICE_FIRST = "Proxmox VE needs the quorum device to be removed before a node joins or leaves"

@@ -29,12 +29,12 @@ from multicast_harness._internal.ingest.configs.switches.spanning_tree.election 
 from multicast_harness._internal.ingest.site_network.queriers import trunks_to_unknown_devices
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
-from multicast_harness._internal.rollouts.procedures.ordering.possible_outages import may_lose_quorum
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.switch_settings import moving_lines
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, port_tree, switch_protocol
 from multicast_harness._internal.site.tree_settings import TreeProtocol
+from .possible_outages import may_lose_quorum
+from .steps import StepTransition
+from .switch_settings import moving_lines
 
 _BLOCKING_S = 2 * FORWARD_DELAY_S
 

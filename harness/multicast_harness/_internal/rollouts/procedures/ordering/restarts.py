@@ -13,11 +13,11 @@ from functools import cached_property, lru_cache
 
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.host_settings.tools import Tool
+from .kernel_state import NetworkChange
 
 
 class NetworkTool(Enum):

@@ -9,15 +9,11 @@ from typing import NamedTuple
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.membership import Membership
 from multicast_harness._internal.changes.needs.state import link_addresses
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.restarts import decide_restarts
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    StepAction,
-    StepTransition,
-    perform_in_turn,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.transients import list_phases, spare_time_s
 from multicast_harness._internal.text import join_names
+from .assessments import assessment_of
+from .restarts import decide_restarts
+from .steps import StepAction, StepTransition, perform_in_turn
+from .transients import list_phases, spare_time_s
 
 
 class Harm(NamedTuple):

@@ -18,25 +18,14 @@ from multicast_harness._internal.changes.needs.state import (
     cluster_nodes,
     is_same_config,
 )
-from multicast_harness._internal.rollouts.procedures.ordering import differences, proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.config_versions import is_newer
-from multicast_harness._internal.rollouts.procedures.ordering.safety import Harm, predict_harm
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    Operation,
-    RolloutStep,
-    StepAction,
-    StepTransition,
-    perform,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.syntax import (
-    CLUSTER_FW,
-    SERVICES,
-    StepParser,
-    distribute,
-)
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig
+from . import differences, proxmox
+from .assessments import assessment_of
+from .config_versions import is_newer
+from .safety import Harm, predict_harm
+from .steps import Operation, RolloutStep, StepAction, StepTransition, perform
+from .syntax import CLUSTER_FW, SERVICES, StepParser, distribute
 
 _BASE_TRIALS, _TRIALS_PER_NODE = 200, 40
 """The limit on the groups of steps that one search evaluates."""

@@ -13,11 +13,11 @@ from multicast_harness._internal.changes.needs.reloading import (
     reloaded,
 )
 from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.rollouts.procedures.ordering import proxmox
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.config_versions import version_number
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from . import proxmox
+from .assessments import assessment_of
+from .config_versions import version_number
 
 
 class StepAction(Enum):

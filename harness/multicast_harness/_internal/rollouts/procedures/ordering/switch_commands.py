@@ -23,16 +23,11 @@ from multicast_harness._internal.emit.differences import (
     write_change,
 )
 from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
-from multicast_harness._internal.rollouts.procedures.ordering.safety import Harm
-from multicast_harness._internal.rollouts.procedures.ordering.steps import (
-    RolloutStep,
-    StepAction,
-    StepTransition,
-    perform,
-)
-from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import switch_outages
-from multicast_harness._internal.rollouts.procedures.ordering.transients import list_phases
+from .assessments import assessment_of
+from .safety import Harm
+from .steps import RolloutStep, StepAction, StepTransition, perform
+from .switch_effects import switch_outages
+from .transients import list_phases
 
 
 class _Loss(NamedTuple):

@@ -12,8 +12,8 @@ from multicast_harness._internal.changes.needs.switching import ActivePort, Port
 from multicast_harness._internal.emit.effects import EffectTable
 from multicast_harness._internal.emit.model import Effect, Scope
 from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.rollouts.procedures.ordering.switch_settings import moving_lines
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, port_tree
+from .switch_settings import moving_lines
 
 End = tuple[str, str]
 """A switch and one of its physical ports. The name of an unknown port is empty."""

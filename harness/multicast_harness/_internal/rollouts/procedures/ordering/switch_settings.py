@@ -22,11 +22,11 @@ from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.site_network.switches import Switch
-from multicast_harness._internal.rollouts.procedures.ordering.block_headers import shared_headers
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.devices import Port, vlan_subject
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from multicast_harness._internal.site.vlan_ranges import format_ranges
+from .block_headers import shared_headers
 
 _GLOBAL_SETTINGS = ""
 """The subject of the lines that belong to neither a port nor a VLAN."""

@@ -15,13 +15,13 @@ from multicast_harness._internal.changes.needs.state import (
     is_same_config,
 )
 from multicast_harness._internal.name_matching import format_names
-from multicast_harness._internal.rollouts.procedures.ordering import differences
-from multicast_harness._internal.rollouts.procedures.ordering.config_versions import version_number
-from multicast_harness._internal.rollouts.procedures.ordering.steps import Operation, RolloutStep, StepAction
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.scenario.source import duration
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.names import match_device_name
+from . import differences
+from .config_versions import version_number
+from .steps import Operation, RolloutStep, StepAction
 
 COROSYNC_CONF, CLUSTER_FW, SERVICES = "corosync.conf", "cluster.fw", "ceph.conf"
 _CLUSTER_FILES = (COROSYNC_CONF, "cluster.conf")

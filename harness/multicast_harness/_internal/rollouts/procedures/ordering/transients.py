@@ -11,15 +11,11 @@ from multicast_harness._internal.changes.needs.switching import Outage, PortKey
 from multicast_harness._internal.emit.model import BRIEF_INTERRUPTION_S, SWITCH_RESTART_S
 from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.rollouts.procedures.ordering.restarts import decide_restarts
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
-from multicast_harness._internal.rollouts.procedures.ordering.switch_effects import (
-    SwitchOutages,
-    ends_of,
-    switch_outages,
-)
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
 from multicast_harness._internal.text import join_names
+from .restarts import decide_restarts
+from .steps import StepTransition
+from .switch_effects import SwitchOutages, ends_of, switch_outages
 
 LINK_RESTART_S = BRIEF_INTERRUPTION_S
 """The assumed time for which an interface that restarts is down."""

@@ -20,9 +20,9 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.switching import Outage, PortKey
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
-from multicast_harness._internal.rollouts.procedures.ordering.possible_outages import may_lose_quorum
-from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition, perform_in_turn
 from multicast_harness._internal.site.devices import Port
+from .possible_outages import may_lose_quorum
+from .steps import StepTransition, perform_in_turn
 
 
 def suspension_assumptions(start: SiteState, transition: StepTransition, label: str) -> Iterator[Assumption]:

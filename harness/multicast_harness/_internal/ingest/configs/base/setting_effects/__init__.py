@@ -8,15 +8,7 @@ complete ``set`` paths, and RouterOS properties as ``/menu property=value``, fol
 identity of their item.
 """
 
-from multicast_harness._internal.ingest.configs.base.setting_effects import (
-    exceptions,
-    failures,
-    filters,
-    links,
-    management,
-    routing,
-    services,
-)
+from . import exceptions, failures, filters, links, management, routing, services
 
 RULES = (
     exceptions.DESCRIPTIONS,

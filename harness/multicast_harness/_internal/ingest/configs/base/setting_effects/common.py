@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule, Selector
+from ..line_rules import Effect, Impact, Rule, Selector
 
 JUNOS_PORT = r"interfaces (?:interface-range )?\S+"
 JUNOS_UNIT = rf"{JUNOS_PORT} unit \S+"

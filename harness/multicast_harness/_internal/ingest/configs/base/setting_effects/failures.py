@@ -1,7 +1,7 @@
 """Statements that drop no traffic on a working network, but take effect during a failure or a recovery."""
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
+from ..line_rules import Effect
+from .common import (
     GATEWAY_GROUP,
     JUNOS_OPTIONS,
     JUNOS_PORT,

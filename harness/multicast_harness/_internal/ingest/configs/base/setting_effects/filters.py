@@ -1,16 +1,8 @@
 """Features that drop traffic."""
 
 from multicast_harness._internal.assumptions import AssumptionTopic
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Selector
-from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
-    JUNOS_ANY,
-    JUNOS_PORT,
-    JUNOS_UNIT,
-    VTEP,
-    irrelevant,
-    setting,
-    unmodelled,
-)
+from ..line_rules import Effect, Selector
+from .common import JUNOS_ANY, JUNOS_PORT, JUNOS_UNIT, VTEP, irrelevant, setting, unmodelled
 
 _ACL_ENTRY = r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ |rule )?"
 _STORM_CONTROL = "storm control for broadcast and unicast is not modelled"

@@ -1,15 +1,7 @@
 """Settings of the spanning tree and of physical links."""
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
-    JUNOS_OPTIONS,
-    JUNOS_PORT,
-    JUNOS_STP,
-    ROUTEROS_BRIDGE,
-    STP,
-    STP_SCOPE,
-    setting,
-)
+from ..line_rules import Effect
+from .common import JUNOS_OPTIONS, JUNOS_PORT, JUNOS_STP, ROUTEROS_BRIDGE, STP, STP_SCOPE, setting
 
 _SPANNING_TREE = "spanning tree settings are not modelled"
 _LINK = "link settings are not modelled"

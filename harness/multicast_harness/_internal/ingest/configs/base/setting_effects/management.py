@@ -2,13 +2,8 @@
 
 import re
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
-    JUNOS_ANY,
-    JUNOS_UNIT,
-    irrelevant,
-    setting,
-)
+from ..line_rules import Effect
+from .common import JUNOS_ANY, JUNOS_UNIT, irrelevant, setting
 
 MANAGEMENT_BLOCK = re.compile(
     r"line|user-interface|console|management|oobm|vrf context management|apply access-list"

@@ -1,12 +1,7 @@
 """Statements that affect only the traffic between subnets."""
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
-    JUNOS_UNIT,
-    JUNOS_VRF,
-    routing,
-    setting,
-)
+from ..line_rules import Effect
+from .common import JUNOS_UNIT, JUNOS_VRF, routing, setting
 
 _PROTOCOL = rf"(?:router (?:bgp|ospf\S*|isis)|{JUNOS_VRF}protocols (?:bgp|ospf3?|isis))"
 _IN_PROTOCOL = rf"{_PROTOCOL} (?:\S+ )*"

@@ -1,13 +1,7 @@
 """Quality of service, DHCP, gateway redundancy, wireless and system settings."""
 
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
-from multicast_harness._internal.ingest.configs.base.setting_effects.common import (
-    GATEWAY_GROUP,
-    JUNOS_UNIT,
-    JUNOS_VRF,
-    ROUTEROS_BRIDGE,
-    setting,
-)
+from ..line_rules import Effect
+from .common import GATEWAY_GROUP, JUNOS_UNIT, JUNOS_VRF, ROUTEROS_BRIDGE, setting
 
 _ROUTEROS_PORT = r"/interface (?:ethernet|bonding|vlan)"
 _WIRELESS = r"/(?:caps-man|interface (?:wireless|wifi|wifiwave2))"

@@ -12,7 +12,8 @@ from dataclasses import dataclass, field
 from enum import Enum
 from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 
-from multicast_harness._internal.ingest.configs.linux.proxmox.rules import (
+from multicast_harness._internal.secrets import HIDDEN
+from .rules import (
     ADDRESS,
     ALIAS,
     LOG_LEVEL,
@@ -23,7 +24,6 @@ from multicast_harness._internal.ingest.configs.linux.proxmox.rules import (
     UnsupportedLineError,
     parse_rule,
 )
-from multicast_harness._internal.secrets import HIDDEN
 
 Network = IPv4Network | IPv6Network
 

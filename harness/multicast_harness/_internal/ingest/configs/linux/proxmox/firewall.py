@@ -16,26 +16,11 @@ from dataclasses import dataclass, replace
 from ipaddress import ip_address
 from itertools import product
 
-from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
-    CHAINS,
-    ESTABLISHED,
-    INVALID,
-    CompiledRule,
-    Match,
-    Setting,
-    icmp_match,
-)
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
-    FirewallFile,
-    Network,
-    Scope,
-    SetEntry,
-    SourceLine,
-    defining_file,
-)
-from multicast_harness._internal.ingest.configs.linux.proxmox.names import Service
-from multicast_harness._internal.ingest.configs.linux.proxmox.rules import Endpoint, Reference, Rule
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMPV6
+from ..compiled_rules import CHAINS, ESTABLISHED, INVALID, CompiledRule, Match, Setting, icmp_match
+from .files import FirewallFile, Network, Scope, SetEntry, SourceLine, defining_file
+from .names import Service
+from .rules import Endpoint, Reference, Rule
 
 USES_NFTABLES = "the node uses proxmox-firewall, which is assumed to parse the files as pve-firewall does"
 _MANAGEMENT_PORTS = {"in": "22,3128,5900:5999,8006,60000:60050", "out": "22,3128,5900:5999,8006"}

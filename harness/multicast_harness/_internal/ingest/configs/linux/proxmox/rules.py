@@ -7,13 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_address, ip_network
 
-from multicast_harness._internal.ingest.configs.linux.proxmox.names import (
-    ICMP_NAMES,
-    MACROS,
-    PROTOCOL_NUMBERS,
-    SERVICE_PORTS,
-    Service,
-)
+from .names import ICMP_NAMES, MACROS, PROTOCOL_NUMBERS, SERVICE_PORTS, Service
 
 NAME = r"[A-Za-z][\w-]+"
 """Matches the name of an alias, an IP set or a security group."""

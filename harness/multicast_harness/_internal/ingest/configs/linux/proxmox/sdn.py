@@ -10,8 +10,8 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.configs.linux.proxmox.files import Problem, SourceLine
-from multicast_harness._internal.ingest.configs.linux.proxmox.rules import SkippedLineError
+from .files import Problem, SourceLine
+from .rules import SkippedLineError
 
 _OF_ZONES = "nodes mtu dns reversedns dnszone ipam"
 _PROPERTIES = {

@@ -12,19 +12,12 @@ from collections.abc import Iterable, Mapping
 
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.base.transcribed import PortFeature
-from multicast_harness._internal.ingest.configs.switches.setting_index import Setting, SettingIndex
-from multicast_harness._internal.ingest.configs.switches.spanning_tree.statements import (
-    JUNOS_STATEMENT,
-    MODES,
-    OTHER_STATEMENTS,
-    PROTOCOL_STATEMENTS,
-    Scope,
-    TreeStatement,
-)
 from multicast_harness._internal.site.devices import Device, Port, vlan_subject
 from multicast_harness._internal.site.port_trees import switch_protocol
 from multicast_harness._internal.site.tree_settings import INHERITED, Edge
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..setting_index import Setting, SettingIndex
+from .statements import JUNOS_STATEMENT, MODES, OTHER_STATEMENTS, PROTOCOL_STATEMENTS, Scope, TreeStatement
 
 _Values = Mapping[str, object]
 

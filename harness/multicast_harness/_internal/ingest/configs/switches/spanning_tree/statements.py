@@ -6,8 +6,8 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from enum import Flag, auto
 
-from multicast_harness._internal.ingest.configs.switches.setting_index import CISCO_LIKE, COMWARE
 from multicast_harness._internal.site.tree_settings import Edge, TreeProtocol
+from ..setting_index import CISCO_LIKE, COMWARE
 
 
 class Scope(Flag):

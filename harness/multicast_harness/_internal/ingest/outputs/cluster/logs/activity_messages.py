@@ -12,7 +12,7 @@ from multicast_harness._internal.facts.event_kinds import (
     NETWORKING_OFF,
 )
 from multicast_harness._internal.facts.logs import EventKind as K
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import MessageRule, rule
+from .rules import MessageRule, rule
 
 _INTERFACE = r"(?P<interface>[\w.-]{1,15})"
 _ADDRESS = r"(?P<address>(?!fe80:|169\.254\.|127\.)[0-9a-f]{1,4}[.:][0-9a-f.:]{2,43})"

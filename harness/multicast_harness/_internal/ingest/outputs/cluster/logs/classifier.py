@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.facts.logs import EventKind
-from multicast_harness._internal.ingest.outputs.cluster.logs import corosync_messages, kernel_messages
-from multicast_harness._internal.ingest.outputs.cluster.logs.activity_messages import ACTIVITY_RULES
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import split_subsystem
-from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS, WITH_LEVEL
-from multicast_harness._internal.ingest.outputs.cluster.logs.procedure_messages import find_steps
-from multicast_harness._internal.ingest.outputs.cluster.logs.recorder import UNMERGED
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Handling, Message, MessageRule
+from . import corosync_messages, kernel_messages
+from .activity_messages import ACTIVITY_RULES
+from .headers import split_subsystem
+from .host_messages import PROGRAMS, WITH_LEVEL
+from .procedure_messages import find_steps
+from .recorder import UNMERGED
+from .rules import Handling, Message, MessageRule
 
 COROSYNC = "corosync"
 ROUTINE = Message(Handling.ROUTINE)

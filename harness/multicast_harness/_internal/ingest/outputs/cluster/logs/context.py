@@ -21,22 +21,13 @@ from multicast_harness._internal.facts.log_context import (
 )
 from multicast_harness._internal.facts.logs import LogEvent
 from multicast_harness._internal.facts.observation import Place
-from multicast_harness._internal.ingest.outputs.cluster.logs.activity_messages import ACTIVITY_RULES
-from multicast_harness._internal.ingest.outputs.cluster.logs.classifier import (
-    COROSYNC,
-    Classifier,
-    find_activity,
-)
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import (
-    Clock,
-    Header,
-    resolve_host,
-    split_any_line,
-)
-from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Handling, Message
-from multicast_harness._internal.ingest.outputs.cluster.logs.severity import rate_message
 from multicast_harness._internal.secrets import redact_journal
+from .activity_messages import ACTIVITY_RULES
+from .classifier import COROSYNC, Classifier, find_activity
+from .headers import Clock, Header, resolve_host, split_any_line
+from .host_messages import PROGRAMS
+from .rules import Handling, Message
+from .severity import rate_message
 
 _DIGITS = b"0123456789abcdef"
 _FREQUENT = 100

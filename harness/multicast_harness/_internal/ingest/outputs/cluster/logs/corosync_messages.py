@@ -16,15 +16,9 @@ from multicast_harness._internal.facts.event_kinds import (
     UNRESOLVED_ADDRESS,
 )
 from multicast_harness._internal.facts.logs import EventKind as K
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
-    BANNER,
-    Handling,
-    routine,
-    rule,
-    warning,
-)
 from multicast_harness._internal.site import corosync_messages as shared
 from multicast_harness._internal.site.corosync_messages import NODE_IDS, PEER_LINK
+from .rules import BANNER, Handling, routine, rule, warning
 
 _ADDRESS = r"(?P<address>[0-9A-Fa-f.:]{3,45})"
 _SOCKET_CALL = (

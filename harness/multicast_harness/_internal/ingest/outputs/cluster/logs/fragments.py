@@ -11,10 +11,10 @@ from multicast_harness._internal.facts.logs import (
     classify_event,
 )
 from multicast_harness._internal.ingest.outputs.base.log_lines import is_log_line
-from multicast_harness._internal.ingest.outputs.cluster.logs import corosync_messages
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import split_timestamp
-from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS
-from multicast_harness._internal.ingest.outputs.cluster.logs.procedure_messages import find_steps
+from . import corosync_messages
+from .headers import split_timestamp
+from .host_messages import PROGRAMS
+from .procedure_messages import find_steps
 
 K = EventKind
 _ORIGINS = (

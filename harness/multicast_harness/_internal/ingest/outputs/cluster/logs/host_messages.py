@@ -25,15 +25,8 @@ from multicast_harness._internal.facts.pacemaker import (
     PACEMAKER_HELPERS,
     PACEMAKER_PROGRAMS,
 )
-from multicast_harness._internal.ingest.outputs.cluster.logs import kernel_messages
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
-    ALARM,
-    Handling,
-    MessageRule,
-    routine,
-    rule,
-    warning,
-)
+from . import kernel_messages
+from .rules import ALARM, Handling, MessageRule, routine, rule, warning
 
 _PEER = r"(?P<peer>[\w.-]{1,64})"
 _UNIT_FAILED = r"(?:{0}\.service: Failed with result|Unit (?={0}\.service entered failed))"

@@ -9,14 +9,7 @@ import re
 
 from multicast_harness._internal.facts.event_kinds import NO_ACTIVE_MEMBER
 from multicast_harness._internal.facts.logs import EventKind as K
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
-    ALARM,
-    ALARM_WORDS,
-    Handling,
-    routine,
-    rule,
-    warning,
-)
+from .rules import ALARM, ALARM_WORDS, Handling, routine, rule, warning
 
 GUEST_INTERFACE = re.compile(r"tap|veth|fw(?:br|pr|ln)|vnet|docker|virbr|cali|lxc|br-[0-9a-f]{12}|wl")
 """Matches the names of interfaces that do not carry cluster traffic, such as guest interfaces."""

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from multicast_harness._internal.facts.event_kinds import EventKind, LineOrder
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Entry, Handling
+from .rules import Entry, Handling
 
 _JITTER_S = 60.0
 """The largest step back in time that is not reported. Syslog daemons write some messages late."""

@@ -11,9 +11,9 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.facts.pacemaker import PACEMAKER_DAEMONS
 from multicast_harness._internal.facts.procedures import COROSYNC_GROUP, Procedure
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Step
-from multicast_harness._internal.ingest.outputs.cluster.node_attributes import is_normal_attribute
 from multicast_harness._internal.site import corosync_messages as shared
+from ..node_attributes import is_normal_attribute
+from .rules import Step
 
 _Rule = tuple[re.Pattern[str], Procedure, bool]
 _NODE = r"(?P<target>[\w.-]{1,64})"

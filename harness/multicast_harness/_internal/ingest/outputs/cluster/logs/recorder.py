@@ -11,13 +11,8 @@ from multicast_harness._internal.facts.event_kinds import LineOrder
 from multicast_harness._internal.facts.logs import EventKind, LogEvent
 from multicast_harness._internal.facts.observation import Place
 from multicast_harness._internal.facts.procedures import Procedure, ProcedureStep
-from multicast_harness._internal.ingest.outputs.cluster.logs.ordering import sort_entries
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import (
-    BANNER,
-    Entry,
-    Handling,
-    Message,
-)
+from .ordering import sort_entries
+from .rules import BANNER, Entry, Handling, Message
 
 K = EventKind
 MAX_STATE_EVENTS = 500

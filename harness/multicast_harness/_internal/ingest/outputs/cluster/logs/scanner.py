@@ -21,9 +21,9 @@ from multicast_harness._internal.facts.logs import (
 )
 from multicast_harness._internal.facts.traffic import CorosyncVersion, VrrpInUse
 from multicast_harness._internal.ingest.outputs.base.symptoms import UNKNOWN_MESSAGE
-from multicast_harness._internal.ingest.outputs.cluster.logs import classifier
-from multicast_harness._internal.ingest.outputs.cluster.logs.classifier import COROSYNC, Classifier
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import (
+from . import classifier
+from .classifier import COROSYNC, Classifier
+from .headers import (
     COMMON,
     KEEPALIVED,
     KEEPALIVED_WORDS,
@@ -33,9 +33,9 @@ from multicast_harness._internal.ingest.outputs.cluster.logs.headers import (
     split_console_line,
     split_line,
 )
-from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS
-from multicast_harness._internal.ingest.outputs.cluster.logs.recorder import Recorder, to_events
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import Handling, Message
+from .host_messages import PROGRAMS
+from .recorder import Recorder, to_events
+from .rules import Handling, Message
 
 _MAX_HOSTS = 128
 _MAX_CACHED = 20000

@@ -7,7 +7,7 @@ import re
 from multicast_harness._internal.facts.event_kinds import EventKind as K
 from multicast_harness._internal.facts.log_context import Severity
 from multicast_harness._internal.ingest.outputs.base.log_lines import is_routine
-from multicast_harness._internal.ingest.outputs.cluster.logs.rules import ALARM, Handling
+from .rules import ALARM, Handling
 
 _CLUSTER_STATE = frozenset(
     {

@@ -19,14 +19,10 @@ from multicast_harness._internal.ingest.outputs.base.symptoms import (
     mentions_state,
 )
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.cluster.logs.classifier import (
-    UNRELATED,
-    Classifier,
-    find_activity,
-)
-from multicast_harness._internal.ingest.outputs.cluster.logs.headers import split_line
-from multicast_harness._internal.ingest.outputs.cluster.logs.host_messages import PROGRAMS
-from multicast_harness._internal.ingest.outputs.cluster.logs.severity import rate_wording
+from .classifier import UNRELATED, Classifier, find_activity
+from .headers import split_line
+from .host_messages import PROGRAMS
+from .severity import rate_wording
 
 _MAX_LENGTH = 2000
 _HOST_PROGRAMS = frozenset({"kernel", "systemd", "systemd-logind", "systemd-shutdown"})

@@ -14,15 +14,8 @@ from multicast_harness._internal.ingest.outputs.base.records import (
     words_of,
 )
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import KIND_OPTIONS, MULTICAST_OPTION
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import (
-    Item,
-    Listing,
-    Options,
-    Syntax,
-    word,
-    word_of,
-)
+from .links import KIND_OPTIONS, MULTICAST_OPTION
+from .syntax import Item, Listing, Options, Syntax, word, word_of
 
 VLAN_TITLE = r"^port\s+vlan[- ]ids?\s*$"
 _VLAN_ROW = re.compile(

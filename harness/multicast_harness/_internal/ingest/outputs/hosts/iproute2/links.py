@@ -10,18 +10,8 @@ from itertools import pairwise
 
 from multicast_harness._internal.ingest.outputs.base.records import Record, child, records, words_of
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import (
-    MAC,
-    OFF,
-    ON,
-    Item,
-    Listing,
-    Options,
-    Syntax,
-    word,
-    word_of,
-)
 from multicast_harness._internal.site.hosts import TUNNELS
+from .syntax import MAC, OFF, ON, Item, Listing, Options, Syntax, word, word_of
 
 MULTICAST_OPTION = re.compile(r"\bmcast_\w+ \d")
 ADDRESS_FLAGS = frozenset(

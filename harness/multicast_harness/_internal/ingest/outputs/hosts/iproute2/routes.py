@@ -8,14 +8,7 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.outputs.base.records import Record, child, records
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.outputs.hosts.iproute2.syntax import (
-    IP,
-    Item,
-    Listing,
-    Options,
-    Syntax,
-    word_of,
-)
+from .syntax import IP, Item, Listing, Options, Syntax, word_of
 
 REJECTING = ("blackhole", "unreachable", "prohibit", "throw")
 ROUTE_STATES = ("linkdown", "dead", "offload", "trap", "rt_offload", "rt_trap")

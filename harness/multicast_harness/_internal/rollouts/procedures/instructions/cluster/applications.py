@@ -7,17 +7,13 @@ from collections.abc import Iterator
 from multicast_harness._internal.changes.needs.service_files import CEPH_CONF, KEEPALIVED_CONF
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.versions import PUBLIC
-from multicast_harness._internal.rollouts.procedures.instructions import files
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    LONG_WAIT_S,
-    await_block,
-    await_lines,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.local_files import install_block
-from multicast_harness._internal.rollouts.procedures.instructions.files import FileChange
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, Instructions
 from multicast_harness._internal.rollouts.procedures.ordering import proxmox
 from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
+from .. import files
+from ..files import FileChange
+from ..model import CommandBlock, Instructions
+from .checks import LONG_WAIT_S, await_block, await_lines
+from .local_files import install_block
 
 _IS_CEPH_UP = (
     'health=$(ceph --connect-timeout 5 health detail) && ! echo "$health" | '

@@ -19,9 +19,6 @@ from multicast_harness._internal.changes.needs.state import (
     cluster_nodes,
     link_addresses,
 )
-from multicast_harness._internal.rollouts.procedures.instructions import shell
-from multicast_harness._internal.rollouts.procedures.instructions.model import ONLY_WAITS, CommandBlock
-from multicast_harness._internal.rollouts.procedures.instructions.requirements import VotesRequirement
 from multicast_harness._internal.rollouts.procedures.ordering.assessments import (
     assessment_of,
     is_link_need,
@@ -29,6 +26,9 @@ from multicast_harness._internal.rollouts.procedures.ordering.assessments import
 from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
+from .. import shell
+from ..model import ONLY_WAITS, CommandBlock
+from ..requirements import VotesRequirement
 
 WAIT_S = 60
 LONG_WAIT_S = 300

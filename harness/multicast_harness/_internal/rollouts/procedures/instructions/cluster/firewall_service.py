@@ -7,15 +7,11 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    await_block,
-    health_blocks,
-    nodes_by_votes_condition,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock, Instructions
 from multicast_harness._internal.rollouts.procedures.ordering import proxmox
 from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
+from ..model import CommandBlock, Instructions
+from .checks import await_block, health_blocks, nodes_by_votes_condition
 
 
 class FirewallService(NamedTuple):

@@ -7,11 +7,11 @@ from itertools import chain
 
 from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.changes.needs.switching import outer_tag
-from multicast_harness._internal.rollouts.procedures.instructions.files import quote
-from multicast_harness._internal.rollouts.procedures.instructions.model import ONLY_WAITS, CommandBlock
 from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
 from multicast_harness._internal.rollouts.procedures.ordering.transients import list_phases
 from multicast_harness._internal.text import join_names
+from ..files import quote
+from ..model import ONLY_WAITS, CommandBlock
 
 _AFTER_REBOOT = (
     "Under the default shutdown policy, HA guests are frozen and start again on the same node. Other guests "

@@ -12,20 +12,6 @@ from multicast_harness._internal.changes.needs.state import (
     link_addresses,
 )
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.rollouts.procedures.instructions import files
-from multicast_harness._internal.rollouts.procedures.instructions.cluster import services
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    await_block,
-    has_version,
-    health_blocks,
-    loaded_conditions,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.files import FileChange, quote
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    CommandBlock,
-    Instructions,
-    Outline,
-)
 from multicast_harness._internal.rollouts.procedures.ordering import proxmox
 from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from multicast_harness._internal.scenario.cluster_config.editing import (
@@ -36,6 +22,11 @@ from multicast_harness._internal.scenario.cluster_config.editing import (
 )
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from .. import files
+from ..files import FileChange, quote
+from ..model import CommandBlock, Instructions, Outline
+from . import services
+from .checks import await_block, has_version, health_blocks, loaded_conditions
 
 CERTIFICATES = "/etc/corosync/qdevice/net/nssdb"
 SERVER_NOTE = "The nodes need corosync-qdevice, and {host} needs corosync-qnetd and must accept SSH as root."

@@ -6,18 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.rollouts.procedures.instructions.cluster import guests, services
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    LONG_WAIT_S,
-    await_block,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    CommandBlock,
-    CommandKind,
-    Outline,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.networks import NO_PENDING_CHANGES
 from multicast_harness._internal.text import join_names
+from ..model import CommandBlock, CommandKind, Outline
+from ..networks import NO_PENDING_CHANGES
+from . import guests, services
+from .checks import LONG_WAIT_S, await_block
 
 _BOOT_ID = "/proc/sys/kernel/random/boot_id"
 _EARLIER_BOOT_ID = "/var/lib/mcast-boot-id"

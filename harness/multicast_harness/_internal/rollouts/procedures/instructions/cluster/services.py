@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from enum import Enum, auto
 
 from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
-from multicast_harness._internal.rollouts.procedures.instructions.files import quote
-from multicast_harness._internal.rollouts.procedures.instructions.model import CommandBlock
 from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
+from ..files import quote
+from ..model import CommandBlock
 
 _FENCING_ENABLED = "crm_attribute --name fencing-enabled --query --quiet 2>/dev/null"
 _HAS_PACEMAKER = "[ -e /var/lib/pacemaker/cib/cib.xml ]"

@@ -15,30 +15,17 @@ from multicast_harness._internal.changes.needs.state import (
     is_same_config,
     parse_address,
 )
-from multicast_harness._internal.rollouts.procedures.instructions import files
-from multicast_harness._internal.rollouts.procedures.instructions.cluster import (
-    guests,
-    local_files,
-    services,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    await_block,
-    await_lines,
-    health_blocks,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.files import FileChange, quote
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    ONLY_WAITS,
-    CommandBlock,
-    Instructions,
-    Outline,
-)
 from multicast_harness._internal.rollouts.procedures.ordering import proxmox
 from multicast_harness._internal.rollouts.procedures.ordering.steps import StepTransition
 from multicast_harness._internal.scenario.cluster_config.editing import file_text, with_version
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.text import join_names
+from .. import files
+from ..files import FileChange, quote
+from ..model import ONLY_WAITS, CommandBlock, Instructions, Outline
+from . import guests, local_files, services
+from .checks import await_block, await_lines, health_blocks
 
 _MOUNT_POINT = "/etc/pve/"
 _IS_WRITABLE = "true 2>/dev/null >/etc/pve/mcast-write-test && rm -f /etc/pve/mcast-write-test"

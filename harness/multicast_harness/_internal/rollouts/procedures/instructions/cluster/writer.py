@@ -6,28 +6,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
-from multicast_harness._internal.rollouts.procedures.instructions.cluster import (
-    guests,
-    local_files,
-    power,
-    services,
-    shared_file,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.applications import (
-    application_instructions,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.cluster.checks import (
-    LONG_WAIT_S,
-    WAIT_S,
-    await_block,
-    health_blocks,
-    loaded_conditions,
-)
-from multicast_harness._internal.rollouts.procedures.instructions.model import (
-    CommandBlock,
-    Instructions,
-    Outline,
-)
 from multicast_harness._internal.rollouts.procedures.ordering import proxmox
 from multicast_harness._internal.rollouts.procedures.ordering.steps import (
     StepAction,
@@ -38,6 +16,10 @@ from multicast_harness._internal.rollouts.procedures.ordering.steps import (
 )
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig
+from ..model import CommandBlock, Instructions, Outline
+from . import guests, local_files, power, services, shared_file
+from .applications import application_instructions
+from .checks import LONG_WAIT_S, WAIT_S, await_block, health_blocks, loaded_conditions
 
 
 def cluster_instructions(transition: StepTransition) -> Instructions:
