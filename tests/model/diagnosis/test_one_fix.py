@@ -138,6 +138,9 @@ def test_faults_on_a_switch_and_in_a_firewall_have_one_fix():
     assert not case.report.fix.remaining
 
 
+STORAGE_BRIDGE = "/interface bridge\nadd name=san\n/interface bridge port\nadd bridge=san interface=ether9\n"
+
+
 def flat_routeros(options):
     text = f"# 2026-01-05 10:00:00 by RouterOS 7.15.3\n/interface bridge\nadd {options} name=lan\n"
     text += "/interface ethernet\n"
@@ -151,8 +154,9 @@ def flat_routeros(options):
     ("timer", "restored"),
     [("membership-interval=1m", "membership-interval=4m20s"), ("query-interval=10m", "query-interval=2m5s")],
 )
-def test_wrong_timer_of_a_switch_without_vlans_is_restored(timer, restored):
-    switch = flat_routeros(f"igmp-snooping=yes multicast-querier=yes {timer}")
+@pytest.mark.parametrize("other_bridge", ["", STORAGE_BRIDGE], ids=["one bridge", "two bridges"])
+def test_wrong_timer_of_a_switch_without_vlans_is_restored(timer, restored, other_bridge):
+    switch = flat_routeros(f"igmp-snooping=yes multicast-querier=yes {timer}") + other_bridge
     write_files({"crs.rsc": switch, "corosync.conf": corosync_conf("udp")})
     (edit,) = diagnose().change.edits
     (command,) = edit.commands

@@ -179,8 +179,9 @@ def _settings(configuration: Configuration, vlans: Collection[int]) -> dict[Sett
     """Return the settings that an import would find in a configuration. Raises ValidationError."""
     device, index = configuration.device, PortIndex({"": configuration.device})
     ports = [name for name, port in index.ports("").items() if not port.lag]
+    bridged = [name for name in ports if "separate_bridge" not in index.port("", name).settings]
     transcriber = SwitchTranscriber(
-        name="", configuration=configuration, index=index, connected=ports, addresses=(), cluster_vlan=None
+        name="", configuration=configuration, index=index, connected=bridged, addresses=(), cluster_vlan=None
     )
     existing = [vlan for vlan in vlans if device.has_vlan(vlan) is not False]
     entry = transcriber.entry(existing, ports, device.max_packet_size())

@@ -6,9 +6,11 @@ which reach only the bridge's own VLAN.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from copy import deepcopy
+from dataclasses import replace
 
-from multicast_harness._internal.site.devices import Bridge, Device, Settings, State
+from multicast_harness._internal.site.devices import Bridge, Device, Feature, Settings, State
 from multicast_harness._internal.site.vlan_ranges import vlans
 from .interfaces import add_ports
 from .routeros_tables import Tables
@@ -52,6 +54,27 @@ def apply_bridge_settings(device: Device, found: Tables) -> None:
             querier.settings.pop("version", None)
         if len(bridges) == 1 and "mld_version" in bridges[0].settings:
             device.mld.querier.settings["version"] = bridges[0].settings["mld_version"]
+
+
+def with_bridge_of(device: Device, ports: Iterable[str]) -> Device:
+    """Return a switch with the multicast settings of the one bridge that contains all of the given ports.
+
+    A bridge without VLAN filtering has no VLAN that could hold its settings. The switch is returned unchanged
+    for the ports of a separate bridge, because the commands of a fix address the main bridge.
+    """
+    if len(device.bridges) < 2:
+        return device
+    known = device.ports | device.lags
+    members = [known[name] for name in ports if name in known and known[name].bridge in device.bridges]
+    if not members or any("separate_bridge" in port.settings for port in members):
+        return device
+    bridge = device.bridges[members[0].bridge]
+    if bridge.vlan_aware:
+        return device
+    mld = replace(device.mld, snooping=Feature(), querier=Feature())
+    narrowed = replace(device, bridges={bridge.name: bridge}, snooping=Feature(), querier=Feature(), mld=mld)
+    apply_bridge_settings(narrowed, Tables())
+    return narrowed
 
 
 def _common(states: set[State]) -> State:
