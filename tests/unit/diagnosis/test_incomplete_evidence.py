@@ -7,6 +7,7 @@ import re
 import pytest
 from multicast_harness import diagnose_case
 from multicast_harness._internal.case.reading import _is_essential
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.bundles import Unread
 
@@ -214,8 +215,8 @@ def test_a_cluster_command_that_timed_out_during_collection_is_essential(status)
     def gap(command):
         return Unread(name="item", reason="", status=status, command=command, has_timed_out=True)
 
-    assert _is_essential(gap("ha-manager status"))
-    assert not _is_essential(gap("lldpctl"))
+    assert _is_essential(gap("ha-manager status"), FactIndex(()))
+    assert not _is_essential(gap("lldpctl"), FactIndex(()))
 
 
 def test_nodes_without_evidence_are_named(diagnose):

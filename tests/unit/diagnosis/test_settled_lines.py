@@ -19,7 +19,7 @@ def journal(number, *later):
     return "".join(f"2026-03-03T{time}+0000 n{number} corosync[7]:   {text}\n" for time, text in messages)
 
 
-def read(folder, *, extra=None, has_logs=True, **options):
+def read(folder, *, extra=None, has_logs=True, unreadable="", **options):
     overrides = {number: {JOURNAL: journal(number)} if has_logs else {} for number in NODES}
     overrides[1] |= extra or {}
     write_site(folder, overrides=overrides, **options)
@@ -30,6 +30,8 @@ def read(folder, *, extra=None, has_logs=True, **options):
                 (path.parent / "logs").mkdir()
                 (path.parent / item["path"]).rename(path.parent / "logs/corosync.log")
                 item["path"] = "logs/corosync.log"
+        if unreadable:
+            manifest["items"].append({"path": unreadable, "status": "unreadable"})
         path.write_text(json.dumps(manifest))
     return apply_rules(load_site([folder]).outputs(lambda _: None))
 
@@ -95,3 +97,30 @@ def test_unknown_corosync_message_matters_only_while_it_is_recent(tmp_path, time
     reading = read(tmp_path, extra={JOURNAL: journal(1, (time, UNKNOWN))})
     assert reading.exit_code is expected
     assert any(entry.text.endswith(UNKNOWN) for entry in (*reading.assumptions, *reading.unexplained))
+
+
+@pytest.mark.parametrize(
+    ("item", "has_logs", "expected"),
+    [
+        ("logs/kernel.log", True, PASSED),
+        ("logs/kernel.log", False, UNVERIFIED),
+        ("commands/nft-ruleset.txt", True, UNVERIFIED),
+    ],
+)
+def test_unreadable_kernel_log_is_an_assumption_if_all_nodes_record_health(
+    tmp_path, item, has_logs, expected
+):
+    reading = read(tmp_path, unreadable=item, has_logs=has_logs)
+    listed = reading.assumptions if expected is PASSED else reading.unexplained
+    assert reading.exit_code is expected
+    assert any(entry.file.endswith(item) for entry in listed)
+
+
+@pytest.mark.parametrize(("network", "expected"), [("203.0.113.0/24", PASSED), ("10.0.0.254", UNVERIFIED)])
+def test_block_list_is_an_assumption_unless_it_can_contain_a_querier(tmp_path, network, expected):
+    rule = f"-A INPUT -s {network} -j DROP"
+    rules = {"iptables-save -c": f"*filter\n:INPUT ACCEPT [0:0]\n{rule}\nCOMMIT\n"}
+    reading = read(tmp_path, extra=rules, transport="udp")
+    listed = reading.assumptions if expected is PASSED else reading.unexplained
+    assert reading.exit_code is expected
+    assert rule in {entry.text for entry in listed}

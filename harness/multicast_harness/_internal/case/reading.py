@@ -17,6 +17,7 @@ from ..diagnosis.incidents.types import Timeline
 from ..diagnosis.review.health import shows_health
 from ..diagnosis.review.leads import find_leads, next_check
 from ..diagnosis.review.limits import covers_recent_period
+from ..diagnosis.review.settled import is_recorded_as_working
 from ..diagnosis.review.summary import review
 from ..diagnosis.topics.hosts.host_paths import ClusterStatus
 from ..errors import ExitCode
@@ -153,7 +154,7 @@ def apply_rules(
     )
     unread = [
         *material.problems,
-        *(gap.assumption for gap in material.inputs.unread if _is_essential(gap, facts.all(NodeLog))),
+        *(gap.assumption for gap in material.inputs.unread if _is_essential(gap, facts)),
     ]
     unread += _empty_files(material, is_expected=False)
     sentence = verdict(facts, causes, recognised=recognised, gaps=gaps)
@@ -271,15 +272,18 @@ def _qualified(sentence: str, *, has_lines: bool, unread: int, doubts: Sequence[
     return sentence
 
 
-def _is_essential(gap: Unread, logs: Sequence[NodeLog] = ()) -> bool:
+def _is_essential(gap: Unread, facts: FactIndex) -> bool:
     """Return whether missing data in a bundle could hide a fault.
 
-    Collectors routinely truncate long logs, and many optional commands fail on healthy nodes.
+    Collectors routinely truncate long logs, and many optional commands fail on healthy nodes. A
+    container cannot read the kernel log, which is not needed if all nodes record an undisturbed cluster.
     """
+    if gap.name.endswith("/logs/kernel.log") and gap.status == "unreadable":
+        return not facts.derived(is_recorded_as_working)
     if gap.has_timed_out and gap.command.startswith(_CLUSTER_COMMANDS):
         return True
     if gap.status == "truncated":
-        if own := [log for log in logs if log.at and log.at.source == gap.name]:
+        if own := [log for log in facts.all(NodeLog) if log.at and log.at.source == gap.name]:
             return not any(covers_recent_period(log, log.first_s) for log in own)
         return "/logs/" not in gap.name and gap.command.startswith(_ESSENTIAL_COMMANDS)
     return gap.status != "failed" or gap.command.startswith(_ESSENTIAL_COMMANDS)

@@ -6,7 +6,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.facts import (
+    Filtered,
+    HostFilter,
     NoQuerier,
+    Origin,
     Place,
     PortProblem,
     PortRestriction,
@@ -19,6 +22,7 @@ from multicast_harness._internal.facts.names import join_names
 from ..cluster_location import addresses_with_guessed_vlan
 from ..cluster_ports import ClusterPorts
 from ..fact_index import FactIndex
+from ..topics.firewall.firewalls import drops_cluster_traffic
 from ..traffic import MAX_FLOWS
 from .health import shows_all_members
 
@@ -71,6 +75,12 @@ def guess_gaps(case: FactIndex) -> Iterator[Gap]:
         for address in addresses_with_guessed_vlan(case.facts)[:1]:
             reason = "the cluster's VLAN was taken from an interface name; add `ip -d link` to confirm"
             yield Gap(kind=GapKind.GUESS, reason=reason, at=address.at)
+    for fact in case.all(HostFilter) if case.traffic.uses_multicast else ():
+        has_block_list = fact.drops is Filtered.IGMP and Origin(drops=False) in fact.origins
+        is_listed = has_block_list and any(origin.drops and origin.network for origin in fact.origins)
+        if is_listed and drops_cluster_traffic(case, fact) is False:
+            reason = "the querier is assumed not to have an address in the blocked networks"
+            yield Gap(kind=GapKind.GUESS, reason=reason, at=fact.at)
     cabling = case.derived(ClusterPorts)
     # In a cluster that works, the ports of the nodes decide only which filters count.
     restricted = {

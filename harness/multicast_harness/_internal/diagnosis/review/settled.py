@@ -44,7 +44,7 @@ def settle(case: FactIndex, gap: Gap) -> Gap:
         if gap.at in case.derived(_unmatched_rules):
             return Gap(kind=GapKind.NOT_CHECKED, reason=_UNMATCHED)
         return replace(gap, kind=GapKind.UNEXPLAINED)
-    if gap.has_ceased and case.derived(_is_recorded_as_working):
+    if gap.has_ceased and case.derived(is_recorded_as_working):
         return replace(gap, kind=GapKind.GUESS, reason=f"{gap.reason}, but the cluster has worked since")
     if gap.setting is not None and (_is_off_path(case, gap.setting) or _has_no_effect(case, gap.setting)):
         return replace(gap, kind=GapKind.IF_STATE_UNKNOWN)
@@ -60,7 +60,7 @@ def _is_working_cluster(case: FactIndex) -> bool:
     )
 
 
-def _is_recorded_as_working(case: FactIndex) -> bool:
+def is_recorded_as_working(case: FactIndex) -> bool:
     """Return whether the status and the complete log of every node show an undisturbed cluster."""
     with_status = {case.traffic.node(view.where) for view in latest_status(case.facts)}
     with_log = {case.traffic.node(log.where) for log in case.all(NodeLog) if log.is_whole}
@@ -91,7 +91,7 @@ def _is_off_path(case: FactIndex, setting: SwitchSetting) -> bool:
 
 def _has_no_effect(case: FactIndex, setting: SwitchSetting) -> bool:
     """Return whether the nodes would already have logged any effect of a setting on the cluster."""
-    if setting.selection is Selection.LOAD or not case.derived(_is_recorded_as_working):
+    if setting.selection is Selection.LOAD or not case.derived(is_recorded_as_working):
         return False
     if setting.selection is Selection.SIZE:
         return case.traffic.transport == "knet"  # Only kronosnet probes the MTU of its paths.

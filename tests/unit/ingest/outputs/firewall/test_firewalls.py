@@ -2,8 +2,10 @@
 
 import pytest
 from multicast_harness._internal.diagnosis import diagnose, verdict
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.formatting import describe_fact
-from multicast_harness._internal.facts import Family, Filtered, HostFilter
+from multicast_harness._internal.diagnosis.topics.firewall.firewalls import drops_cluster_traffic
+from multicast_harness._internal.facts import ClusterSeen, Family, Filtered, HostFilter
 from multicast_harness._internal.ingest.outputs.read import read
 
 OMPING = """root@{host}:~# omping -c 600 -i 1 -q 10.4.0.1 10.4.0.2
@@ -155,6 +157,37 @@ def test_cluster_interface_accepting_udp_but_not_igmp_is_diagnosed():
     assert first(omping() + rules) == "snooping-without-querier"
     assert first(omping() + rules + address) == "host-firewall-igmp"
     assert first(omping() + rules + address.replace("vmbr1", "vmbr0")) == "snooping-without-querier"
+
+
+def block_list(*networks, host="hv1"):
+    rules = "".join(f"-A INPUT -s {network} -j DROP\n" for network in networks)
+    address = f"root@{host}:~# ip -br address\neth1  UP  10.4.0.{host[-1]}/24\neth2  UP  192.0.2.1/24\n"
+    return f"root@{host}:~# iptables -S\n-P INPUT ACCEPT\n{rules}{address}"
+
+
+@pytest.mark.parametrize(
+    ("networks", "expected"),
+    [
+        (["203.0.113.0/24", "198.51.100.7"], False),
+        (["203.0.113.0/24", "10.4.0.254"], None),
+        (["192.168.7.0/24"], None),
+        (["192.0.2.128/25"], None),
+        ([*(f"203.0.113.{2 * number}" for number in range(1, 20)), "10.4.0.254"], None),
+    ],
+    ids=["remote", "cluster subnet", "private", "subnet of the host", "long list"],
+)
+def test_block_list_may_drop_queries_only_if_it_can_contain_a_querier(networks, expected):
+    members = ClusterSeen(where="hv1", members=("10.4.0.1", "10.4.0.2"))
+    facts = (members, *read(block_list(*networks)).facts)
+    (queries,) = (fact for fact in facts if isinstance(fact, HostFilter) and fact.drops is Filtered.IGMP)
+    assert drops_cluster_traffic(FactIndex(facts), queries) is expected
+
+
+def test_block_list_of_one_host_does_not_weaken_the_drop_on_another():
+    dropping = omping() + "root@hv1:~# iptables -S\n-P INPUT ACCEPT\n-A INPUT -p igmp -j DROP\n"
+    cause = diagnose(read(dropping + block_list("203.0.113.0/24", host="hv2")).facts)[0]
+    assert cause.key == "host-firewall-igmp"
+    assert not cause.against
 
 
 def test_an_unknown_interface_makes_a_firewall_uncertain():

@@ -7,16 +7,22 @@ diagnosis repeats the evaluation with the host's whole ruleset, the cluster's in
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
+from ipaddress import IPv4Network
 from itertools import product
 
+from multicast_harness._internal.diagnosis.cluster_location import network_of
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.facts import (
     Family,
     Filtered,
+    HostAddress,
     HostFilter,
     Origin,
     ProbeFigures,
+    QuerierSeen,
+    Snooping,
 )
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.firewall import FirewallRules
@@ -25,7 +31,10 @@ from multicast_harness._internal.net.protocols.probes.program import Cast
 from multicast_harness._internal.site.flows import FlowOrigin
 from ..hosts.endpoints import flow_endpoints
 from .flows import DEFAULT_FLOWS, HostFlow, cluster_interfaces
-from .host_firewall import Drop, Extent, host_firewalls
+from .host_firewall import MAX_CANDIDATES, Drop, Extent, host_firewalls
+
+_INTERNAL_NETWORKS = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16")
+"""The ranges from which a switch usually borrows its querier address if it has none in the VLAN."""
 
 
 def make_filter(family: Family, traffic: Filtered, drops: Mapping[Origin, Drop | None]) -> HostFilter:
@@ -128,7 +137,9 @@ def _cluster_origins(case: FactIndex, one: HostFilter, listing: FirewallRules) -
     plausible: list[Origin] = []
     try:
         for flow in _cluster_flows(case, one.where, flows[one.drops]):
-            results = firewall.drops_by_origin(flow, listing)
+            results = list(firewall.drops_by_origin(flow, listing))
+            if one.drops is Filtered.IGMP and flow.version == 4 and flow.interface and not flow.source:
+                results = _without_remote_networks(case, results)
             # The cluster's packets do not take a path on which the probe would have been dropped.
             alike = replace(probe, interface=flow.interface, source=flow.source if flow.version == 4 else "")
             blocked = firewall.drops_by_origin(alike) if has_received_probe else {}
@@ -137,6 +148,25 @@ def _cluster_origins(case: FactIndex, one: HostFilter, listing: FirewallRules) -
     except TooManyRulesError:
         return list(one.origins)
     return plausible or origins
+
+
+def _without_remote_networks(case: FactIndex, origins: list[Origin]) -> list[Origin]:
+    """Remove the blocked public networks in which the site has no address. No router forwards a query."""
+    if len(origins) > MAX_CANDIDATES:
+        return origins  # The rules may block further networks, which were not tried.
+    addresses = [*_INTERNAL_NETWORKS, *(str(network_of(fact)) for fact in case.all(HostAddress))]
+    addresses += (fact.address for fact in case.all(QuerierSeen))
+    for fact in case.all(Snooping):
+        addresses += (fact.address, fact.querier_address)
+    local = []
+    for address in addresses:
+        with suppress(ValueError):  # The address is empty, masked or an IPv6 address.
+            local.append(IPv4Network(address, strict=False))
+    return [
+        origin
+        for origin in origins
+        if not (origin.drops and origin.network) or any(map(IPv4Network(origin.network).overlaps, local))
+    ]
 
 
 def _cluster_flows(case: FactIndex, host: str, flow: HostFlow) -> Iterator[HostFlow]:

@@ -45,7 +45,7 @@ _Network = IPv4Network | IPv6Network
 
 _LARGE = 1400
 """The size of a full message, in bytes."""
-_MAX_CANDIDATES = 16
+MAX_CANDIDATES = 16
 """The maximum number of interfaces or networks to try when a flow's interface or source is unknown."""
 _NEIGHBOURS = {4: ("10.0.0.2", "192.168.0.2", "172.16.0.2", "198.51.100.2"), 6: ("fd00::2", "2001:db8::2")}
 _OWN_ADDRESSES = {4: "10.0.0.3", 6: "fd00::3"}
@@ -215,7 +215,7 @@ class HostFirewalls:
             )
         tried = max(len({origin.interface for origin in found}), len({origin.network for origin in found}))
         outcomes = {any(result.drop for result in results) for results in found.values()}
-        if tried > _MAX_CANDIDATES and len(outcomes) == 1:
+        if tried > MAX_CANDIDATES and len(outcomes) == 1:
             raise TooManyRulesError  # An interface or network that was not tried may have another outcome.
         return found
 
@@ -307,7 +307,7 @@ def _packets(ruleset: Ruleset, flow: HostFlow) -> Iterator[tuple[Origin, Packet]
     usual_ttl = 1 if flow.purpose is Purpose.GROUP else 255 if flow.destination_port is None else 64
     destination = ip_address(flow.destination or _OWN_ADDRESSES[flow.version])
     for pattern, (network, source) in product(
-        ["", *patterns[:_MAX_CANDIDATES]], _sources(flow, ranges).items()
+        ["", *patterns[:MAX_CANDIDATES]], _sources(flow, ranges).items()
     ):
         if source.version == destination.version:
             packet = Packet(
@@ -330,7 +330,7 @@ def _sources(flow: HostFlow, ranges: Iterable[tuple[int, int]]) -> dict[str, Add
     """Return an address in each source network of the rules. The key "" stands for all other networks."""
     if flow.source:
         return {"": ip_address(flow.source)}
-    networks = list(dict.fromkeys(_networks(ranges, flow.version)))[:_MAX_CANDIDATES]
+    networks = list(dict.fromkeys(_networks(ranges, flow.version)))[:MAX_CANDIDATES]
     usual = ["fe80::2"] if flow.is_sample and flow.version == 6 else _NEIGHBOURS[flow.version]
     sources = {"": _first_outside([ip_address(address) for address in usual], networks)}
     for network in networks:

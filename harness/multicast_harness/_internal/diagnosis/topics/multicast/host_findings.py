@@ -416,6 +416,8 @@ def filter_accepts_multicast(case: FactIndex) -> RuleFinding | None:
 
 
 def _accepts(case: FactIndex, traffic: Filtered) -> RuleFinding | None:
+    if _filters(case, traffic, True):
+        return None  # A firewall that accepts the traffic is no evidence against another one that drops it.
     filters = _filters(case, traffic, False)
     accepted = join_names(
         origin.interface or origin.network
