@@ -446,6 +446,8 @@ class Device(Groups):
     """The interfaces of a host, and how they are stacked."""
     routes: list[HostRoute] = field(default_factory=list, compare=False, repr=False)
     """The static routes and default gateways of a host."""
+    rule_sources: dict[int, list[str]] = field(default_factory=dict, compare=False, repr=False)
+    """The source prefixes of a host's recorded routing rules, by line number. "" matches any source."""
     zones: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
     """The firewalld zones that the connection profiles of a host specify, by interface."""
     start_classes: dict[str, set[str]] = field(default_factory=dict, compare=False, repr=False)

@@ -5,8 +5,12 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import check_change, rehearse
+from multicast_harness._internal.changes.change_check.cluster_needs.dependencies import LineDependencies
+from multicast_harness._internal.changes.needs.versions import resolve_versions
 from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.load import load_site
 
+from support.sites import collected_sites
 from support.sites.switch_effect_sites import NODES, SINGLE, catalyst, write_site
 
 LAYOUTS = Path(__file__).parents[4] / "support/layouts"
@@ -248,3 +252,27 @@ def test_unknown_global_line_counts_for_a_protocol_that_is_new_to_the_switch(tmp
     report = check_new_device(tmp_path, "10.48.10.12", switch(1, "frobnicate all\n"))
 
     assert cited(report.unverified) == {("sw1.cfg", "frobnicate")}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("selectors", "is_doubt"),
+    [
+        (["from 10.9.0.1"], False),
+        (["from 10.0.0.1"], True),
+        (["not from 10.9.0.1"], True),
+        (["from 10.9.0.1", "from all"], True),
+    ],
+)
+def test_new_group_depends_on_a_recorded_routing_rule_if_its_source_matches(tmp_path, selectors, is_doubt):
+    rules = "".join(f"120:\t{selector} lookup 120\n" for selector in selectors)
+    with_rules = {1: {"ip rule show": rules}}
+    old, new = (
+        load_site([collected_sites.write_site(tmp_path / name, overrides=with_rules, transport=name)])
+        for name in ("knet", "udp")
+    )
+    states = resolve_versions([old, new]).states
+
+    doubts = LineDependencies(states, [old, new], {}).doubts(states[1:])
+
+    assert any(doubt.text.startswith("ip rule add") for doubt in doubts) is is_doubt

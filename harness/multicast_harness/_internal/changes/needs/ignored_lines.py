@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.classify import REFERENCED_OBJECT
@@ -47,7 +48,8 @@ class IgnoredLine:
     """An ignored line of a device. ``is_failover`` is true if it takes effect only when a link is lost.
 
     ``vlan_filter`` is the access list that the line applies to a VLAN, if all of its entries are known.
-    ``ruleset`` holds the firewall rule that the hook of a host adds to a built-in chain.
+    ``ruleset`` holds the firewall rule that the hook of a host adds to a built-in chain. ``sources`` holds
+    the prefixes to which a routing rule is limited, if any.
     """
 
     assumption: Assumption
@@ -56,6 +58,7 @@ class IgnoredLine:
     is_failover: bool = False
     vlan_filter: VlanFilter | None = None
     ruleset: Ruleset | None = None
+    sources: tuple[IPv4Network | IPv6Network, ...] = ()
 
 
 class IgnoredLines:
@@ -160,7 +163,9 @@ def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[Ig
         if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
             continue  # Such a setting cannot remove a path.
         scope = LineScope(subjects=frozenset(configuration.ledger.subjects(line)))
-        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(line))
+        prefixes = configuration.device.rule_sources.get(line.number, ())
+        sources = tuple(map(ip_network, prefixes)) if all(prefixes) else ()
+        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(line), sources=sources)
     for interface, selector, assumption in filtering_settings(configuration):
         scope = LineScope(subjects=frozenset({interface}))
         yield IgnoredLine(assumption=assumption, scope=scope, selector=selector)

@@ -200,7 +200,7 @@ class LineDependencies:
 
 def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool:
     """Return whether a line may treat the new traffic of a crossing differently from the tested traffic."""
-    if line.is_failover:
+    if line.is_failover or not _may_select(line, crossing.packets):
         return False
     # A new group also depends on IGMP, which the needs do not trace.
     has_new_group = TrafficAspect.GROUP in crossing.aspects
@@ -222,6 +222,13 @@ def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool
         if line.scope.is_uniform:  # It applies equally to the ports that already carry such traffic.
             return not _ASPECTS[line.selector].isdisjoint(crossing.switch_aspects - _OF_ONE_HOST)
     return not _ASPECTS[line.selector].isdisjoint(crossing.aspects)
+
+
+def _may_select(line: IgnoredLine, packets: Sequence[Packet]) -> bool:
+    """Return False for a routing rule whose source prefix contains no address of some packets."""
+    # The reverse-path filter and the replies look up a route from the destination of a packet.
+    addresses = {end for packet in packets for end in (packet.source, packet.destination)}
+    return not line.sources or any(address in network for address in addresses for network in line.sources)
 
 
 def _as_igmp(packet: Packet) -> Packet:

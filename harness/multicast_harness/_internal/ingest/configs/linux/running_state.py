@@ -285,7 +285,10 @@ class _Builder:
                 note = "the route to this subnet is missing, which is not modelled"
                 self._write(f"ip route del {network} dev {name}", name, status=_UNKNOWN, note=note)
         for rule in self._state.all(RoutingRule):
-            self._write(f"ip rule add priority {rule.priority}", status=_UNKNOWN)
+            command = f"ip rule add priority {rule.priority}"
+            self._write(command, status=_UNKNOWN)
+            if line := self._lines.get(command):  # Rules with the same priority share a line.
+                self._host.device.rule_sources.setdefault(line.number, []).append(rule.source)
 
     def _store_route(self, entry: Route) -> LineStatus:
         self._add_route(entry)
