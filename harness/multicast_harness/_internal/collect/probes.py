@@ -23,7 +23,7 @@ import base64, os, sys
 with open(os.memfd_create("mcast-tools"), "wb", closefd=False) as file:
     file.write(base64.b64decode(sys.stdin.read()))
     sys.path.insert(0, "/proc/self/fd/%d" % file.fileno())
-from ..probes.__main__ import main
+from multicast_harness._internal.probes.__main__ import main
 sys.exit(main())
 """
 """Runs the tools file from memory, so that nothing is written to the node's disk."""

@@ -37,7 +37,7 @@ Tests substitute their own function to simulate other hosts.
 
 
 _TRIAL = """\
-from .userns import isolate
+from multicast_harness._internal.engine.netns.linux.userns import isolate
 from multicast_harness._internal.errors import HostError
 try:
     isolate()
