@@ -127,7 +127,7 @@ def test_page_of_a_failed_test_is_escaped_masked_and_replaced_by_the_next_run(pr
         assert not re.search("zqmessage|zqoutput|test_fails", masked)
 
     # The next run fails before it has a lab, so it must not show the old one.
-    (project.path / "two.scenario.yaml").write_text("scenario: Invalid")
+    (project.path / "two.scenario.yaml").write_text("scenario: Invalid\nduration: never")
     project.runpytest("test_own.py").assert_outcomes(errors=1)
     (folder,) = project.path.glob(".harness/.tests/*")
     result = load_test_result(folder)

@@ -2,6 +2,7 @@
 
 import shlex
 import sys
+from importlib import import_module
 
 import pytest
 from multicast_harness._internal.cli import execute
@@ -9,6 +10,9 @@ from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.errors import ExitCode, HostError
 
 pytest_plugins = ["pytester"]
+
+# pytester unloads the modules that a session imports, after which pydantic cannot resolve their annotations.
+import_module("multicast_harness._internal.pytest_plugin.search_fixture")
 
 NETWORK = """\
 scenario: Two nodes
