@@ -65,6 +65,16 @@ def harmless_rate_limits(case: FactIndex) -> list[Place]:
     return places
 
 
+def _block_list_gaps(case: FactIndex) -> Iterator[Gap]:
+    """Yield an assumption for each block list that is taken not to contain the querier."""
+    for fact in case.all(HostFilter):
+        has_block_list = fact.drops is Filtered.IGMP and Origin(drops=False) in fact.origins
+        is_listed = has_block_list and any(origin.drops and origin.network for origin in fact.origins)
+        if is_listed and drops_cluster_traffic(case, fact) is False:
+            reason = "the querier is assumed not to have an address in the blocked networks"
+            yield Gap(kind=GapKind.GUESS, reason=reason, at=fact.at)
+
+
 def guess_gaps(case: FactIndex) -> Iterator[Gap]:
     """Yield the assumptions about storm control levels, interface names and port descriptions."""
     if case.traffic.uses_multicast and (places := case.derived(harmless_rate_limits)):
@@ -75,12 +85,8 @@ def guess_gaps(case: FactIndex) -> Iterator[Gap]:
         for address in addresses_with_guessed_vlan(case.facts)[:1]:
             reason = "the cluster's VLAN was taken from an interface name; add `ip -d link` to confirm"
             yield Gap(kind=GapKind.GUESS, reason=reason, at=address.at)
-    for fact in case.all(HostFilter) if case.traffic.uses_multicast else ():
-        has_block_list = fact.drops is Filtered.IGMP and Origin(drops=False) in fact.origins
-        is_listed = has_block_list and any(origin.drops and origin.network for origin in fact.origins)
-        if is_listed and drops_cluster_traffic(case, fact) is False:
-            reason = "the querier is assumed not to have an address in the blocked networks"
-            yield Gap(kind=GapKind.GUESS, reason=reason, at=fact.at)
+    if case.traffic.uses_multicast:
+        yield from _block_list_gaps(case)
     cabling = case.derived(ClusterPorts)
     # In a cluster that works, the ports of the nodes decide only which filters count.
     restricted = {

@@ -112,7 +112,9 @@ def _unmatched_rules(case: FactIndex) -> set[Place | None]:
     evaluated: set[Place | None] = set()
     for firewall in case.all(FirewallRules):
         interfaces = _path_interfaces(case, firewall.where)
-        for line, chain, rule in _listed_rules(firewall) if interfaces else ():
+        if not interfaces:
+            continue
+        for line, chain, rule in _listed_rules(firewall):
             place = firewall.at and replace(firewall.at, line=line)
             evaluated.add(place)
             if _may_see(chain, rule, interfaces) and any(_may_match(rule, values) for values in packets):
