@@ -39,9 +39,12 @@ class PlanRoute:
 
 
 def stays_on_link(group: Address) -> bool:
-    """Return whether a group is never forwarded by routers, regardless of TTL."""
+    """Return whether a group is never forwarded by routers, regardless of TTL.
+
+    This includes the broadcast address, which a cluster can use in place of a group.
+    """
     if isinstance(group, IPv4Address):
-        return group in _LOCAL_NETWORK
+        return group in _LOCAL_NETWORK or not group.is_multicast
     return isinstance(group, IPv6Address) and group.packed[1] & 0x0F <= _LINK_SCOPE
 
 
