@@ -37,6 +37,10 @@ def verdict_of(network, traffic, expectation, timeline=""):
 
 def parameters_of_pass(verdict, code, name):
     assert verdict.status is Status.PASSED, verdict.got
+    return parameters_of(verdict, code, name)
+
+
+def parameters_of(verdict, code, name):
     return [item.parameter(name) for item in verdict.assumptions if item.code is code]
 
 
@@ -104,8 +108,8 @@ def test_small_port_mtu_stalls_a_cluster_with_small_messages(mtu, status):
     assert verdict_of(network, CLUSTER, "cluster: ring, at: 20s, longest_pause: 10s").status is status
 
 
-def test_quorum_of_a_stalled_ring_is_an_assumption():
-    verdict = verdict_of(one_switch(third="port_mtu: 1400"), CLUSTER, "cluster: ring, at: 6s, quorate: all")
+def test_stalled_ring_does_not_count_its_votes():
+    verdict = verdict_of(one_switch(third="port_mtu: 1400"), CLUSTER, "cluster: ring, at: 6s, quorate: none")
     assert races(verdict) == ["stalled-ring"]
 
 
@@ -118,6 +122,7 @@ def test_quorum_of_a_stalled_ring_is_an_assumption():
         ("partition: n3", "at: 40s, quorate: [n1, n2]", []),
         ("partition: n3", "at: 14.6s, quorate: [n1, n2]", ["event-time"]),
         ("partition: n3", "at: 1s, ring: whole", ["event-time"]),
+        ("partition: n3", "at: 4s, ring: whole", ["event-time"]),
         ("partition: n3", "at: 40s, since: 5s, longest_pause: 6s", ["event-time"]),
         ("partition: n3", "at: 40s, since: 5s, longest_pause: 10s", []),
         ("impair: {from: sw, to: n3, loss: 5%}", "at: 20s, ring: whole", ["lossy-link"]),
@@ -188,6 +193,8 @@ def test_message_loss_of_a_cluster_is_an_assumption_after_a_node_returns(timelin
     [
         ("deliver: s, to: n3, from: 4.1s, result: none", ["bridge-timer"]),
         ("deliver: s, to: n3, from: 6s, result: none", []),
+        ("deliver: s, to: n3, until: 5s, result: {loss: {at_least: 10%}}", ["bridge-timer"]),
+        ("deliver: s, to: n3, until: 9s, result: {loss: {at_least: 10%}}", []),
         ("queries: n3, from: 32s, count: {at_least: 1}", ["bridge-timer"]),
         ("queries: n3, until: 29s, count: {at_least: 1}", []),
     ],
@@ -211,3 +218,80 @@ def test_random_loss_towards_a_non_member_is_an_assumption_of_its_load():
     stream = STREAM.replace("[n2, n3]", "n2")
     verdict = verdict_of(network, stream, "load: non-members, stream: s, until: 1s, at_least: 90%")
     assert random_causes(verdict) == ["loss"]
+
+
+@pytest.mark.parametrize(
+    ("step", "expectation", "subjects"),
+    [
+        ("silence: {from: sw, to: n3}", "at: 40s, quorate: none", ["unstable-ring"]),
+        ("silence: {from: sw, to: n3}", "at: 40s, ring: whole, quorate: all", []),
+        ("partition: n3", "at: 14.6s, ring: whole", ["event-time"]),
+        ("partition: n3", "at: 40s, ring: whole", []),
+        ("partition: n3", "at: 40s, since: 8s, longest_pause: {at_least: 20s}", []),
+    ],
+)
+def test_cluster_failure_lists_a_race_only_if_it_decides(step, expectation, subjects):
+    verdict = verdict_of(one_switch(), CLUSTER, f"cluster: ring, {expectation}", f"{{at: 10s, {step}}}")
+    assert verdict.status is Status.FAILED
+    assert parameters_of(verdict, AssumptionCode.BUILT_IN_PROGRAM, "subject") == subjects
+
+
+@pytest.mark.parametrize(("states", "subjects"), [("NEW", ["tracked-token"]), ("NEW,ESTABLISHED", [])])
+def test_token_that_depends_on_its_conntrack_state_is_an_assumption(states, subjects):
+    rules = f"[-P INPUT DROP, -A INPUT -i lo -j ACCEPT, '-A INPUT -m conntrack --ctstate {states} -j ACCEPT']"
+    network = one_switch(third=f"firewall: {{iptables: {rules}}}")
+    assert races(verdict_of(network, CLUSTER, "cluster: ring, at: 20s, ring: whole")) == subjects
+
+
+@pytest.mark.parametrize(("since", "subjects"), [("5s", ["split-start"]), ("20s", [])])
+def test_first_rings_of_a_split_multicast_cluster_are_an_assumption(since, subjects):
+    network = (
+        "switches: {a: {profile: class-b}, b: {profile: class-b}}, links: [[a, b]], "
+        "nodes: {n1: {on: a}, n2: {on: a}, n3: {on: b}}"
+    )
+    expectation = f"cluster: ring, at: 40s, since: {since}, new_rings: 0"
+    assert races(verdict_of(network, CLUSTER.replace("udpu", "udp"), expectation)) == subjects
+
+
+@pytest.mark.parametrize(
+    ("size", "expectation", "routers"),
+    [
+        (1472, "by: unicast, result: none", ["r1"]),
+        (1472, "by: multicast, result: none", []),
+        (1200, "by: unicast, result: all", []),
+    ],
+)
+def test_unicast_that_needs_path_mtu_discovery_is_an_assumption(size, expectation, routers):
+    network = (
+        "switches: {a: {profile: class-d}, b: {profile: class-d}}, nodes: {n1: {on: a}, n2: {on: b}}, "
+        "routers: {r1: {nics: {eth0: {on: a}, eth1: {on: b, mtu: 1300}}, routes: on}}"
+    )
+    traffic = f"m: {{mesh: [n1, n2], group: 239.1.1.1, ttl: 4, size: {size}}}"
+    verdict = verdict_of(network, traffic, f"deliver: m, senders: n1, {expectation}")
+    assert parameters_of_pass(verdict, AssumptionCode.ROUTER_FORWARDING, "router") == routers
+
+
+@pytest.mark.parametrize(("until", "causes"), [("30.01s", ["response-time"]), ("29s", [])])
+def test_response_time_uses_the_membership_interval_of_a_step(until, causes):
+    network = one_switch(f"profile: class-c, {QUERIER}")
+    timeline = "{at: 15s, set: {switch: sw, membership_interval: 10s}}"
+    expectation = f"deliver: s, from: 25s, until: {until}, result: all"
+    assert random_causes(verdict_of(network, STREAM, expectation, timeline)) == causes
+
+
+@pytest.mark.parametrize(("version", "causes"), [(2, ["response-time"]), (3, [])])
+def test_expiry_after_a_repeated_join_report_is_an_assumption(version, causes):
+    network = one_switch("profile: class-c, membership_interval: 20s", f"igmp_version: {version}")
+    verdict = verdict_of(network, STREAM, "deliver: s, to: n3, from: 29.9s, result: none")
+    assert random_causes(verdict) == causes
+
+
+def test_switch_in_front_of_a_bonded_receiver_has_its_assumptions():
+    network = (
+        f"switches: {{sw: {{profile: linux-bridge, {QUERIER}}}}}, "
+        "nodes: {n1: {on: sw}, n2: {on: sw}, n3: {bond: {mode: active-backup, on: [sw, sw]}}}"
+    )
+    verdict = verdict_of(
+        network, STREAM.replace("[n2, n3]", "n2"), "deliver: s, to: n3, from: 4.1s, result: none"
+    )
+    assert random_causes(verdict) == ["bridge-timer"]

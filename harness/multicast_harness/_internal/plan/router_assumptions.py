@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import product
 
 from ..assumptions import Assumption, AssumptionCode
 from ..name_matching import format_names
 from ..net.protocols.firewall.packet import Direction
+from ..net.protocols.fragments import packet_sizes
 from ..scenario.loader import LoadedVariant
 from .resolve.names import Names
-from .topology.next_hops import Routes
+from .topology.next_hops import NextHops, Routes
+from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.filtering import query_packet
-from .types.model import Plan, PlanHost, PlanStream
+from .types.model import Cast, Plan, PlanHost, PlanStream
 from .types.multicast_paths import find_ingress_interfaces, routed_streams
 
 _IPV4_AND_UDP_HEADERS = 28
@@ -31,6 +34,46 @@ def router_assumptions(plan: Plan) -> Iterator[Assumption]:
                 "host's firewall drops incoming queries"
             )
             yield AssumptionCode.FIREWALL_RULE.assumption(file=str(plan.file), reason=reason)
+
+
+def path_mtu_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
+    """Yield an assumption for each router that receives unicast packets above the MTU of its next link."""
+    next_hops = NextHops(plan.hosts, plan.links)
+    if not next_hops:
+        return
+    streams = list(plan.streams)
+    for tool in plan.tools:
+        streams += [replace(stream, size=tool.largest_payload) for stream in tool.answers()]
+    for stream in streams:
+        if stream.cast is not Cast.UNICAST:
+            continue
+        for router in dict.fromkeys(_narrowing_routers(plan, next_hops, stream)):
+            reason = (
+                f"the model drops the unicast packets of {stream.name} that exceed the MTU behind {router}, "
+                "but Linux delivers them in fragments if path MTU discovery works; run the scenario in a lab"
+            )
+            yield ConditionalAssumption(
+                assumption=AssumptionCode.ROUTER_FORWARDING.assumption(
+                    file=str(plan.file), reason=reason, router=router
+                ),
+                condition=AssumptionCondition.PREDICTED,
+                subjects=(stream.name,),
+            )
+
+
+def _narrowing_routers(plan: Plan, next_hops: NextHops, stream: PlanStream) -> Iterator[str]:
+    """Yield the first router on each path of a unicast stream that cannot forward its packets unchanged."""
+    origins = dict.fromkeys((host.switch, host.mtu) for host in map(plan.host, stream.senders))
+    targets = dict.fromkeys(plan.host(name).switch for name in stream.receivers)
+    for (switch, mtu), target in product(origins, targets):
+        size = max(packet_sizes(stream.size, mtu, stream.group.version))
+        hop = next_hops.over(switch, target)
+        while hop is not None:
+            ingress, egress = hop
+            if egress.mtu < size <= ingress.mtu:
+                yield egress.owner
+                break
+            hop = next_hops.over(egress.switch, target)
 
 
 def loose_reverse_paths(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:

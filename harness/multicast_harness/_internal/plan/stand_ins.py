@@ -16,7 +16,7 @@ from .firewall_assumptions import unloadable_rules
 from .image_tags import tag_assumptions
 from .neighbour_assumptions import neighbour_assumptions
 from .resolve.names import Names
-from .router_assumptions import loose_reverse_paths, router_assumptions
+from .router_assumptions import loose_reverse_paths, path_mtu_assumptions, router_assumptions
 from .socket_assumptions import raised_source_limits, shared_memberships
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.implementations import Made
@@ -67,6 +67,7 @@ def with_assumptions(
         *raised_source_limits(variant, plan, _evaluated_traffic(plan)),
         *loose_reverse_paths(variant, plan, names),
         *router_assumptions(plan),
+        *path_mtu_assumptions(plan),
         *unloadable_rules(plan),
         *tag_assumptions(plan),
         *default_vxlan_ports(variant, plan),

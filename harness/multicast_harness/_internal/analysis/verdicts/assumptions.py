@@ -76,14 +76,15 @@ class Selector:
     def with_assumptions(self, verdict: Verdict) -> Verdict:
         """Return a verdict with the assumptions on which it depends."""
         found = self.assumptions(verdict.expectation)
-        if verdict.status is Status.PASSED:
-            found += tuple(self._races_of_pass(verdict))
+        if verdict.status is not Status.INCONCLUSIVE:
+            found += tuple(self._races_of(verdict))
         return replace(verdict, assumptions=found)
 
-    def _races_of_pass(self, verdict: Verdict) -> Iterator[Assumption]:
-        """Yield an assumption for each random value or race that could reverse a pass."""
+    def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:
+        """Yield an assumption for each random value or race that could reverse a verdict."""
         tool = _tool_of(self._plan, verdict.expectation)
-        if self._is_predicted:
+        # A failure that only some random values cause is still a fault of the network.
+        if self._is_predicted and verdict.status is Status.PASSED:
             evaluated = _evaluated(self._history, verdict.expectation)
             domains = [self._domain(evaluated, dialect.value) for dialect in Dialect]
             yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
@@ -107,6 +108,9 @@ class Selector:
                 return self._depends_on_neighbours(item, expectation)
             if item.condition is AssumptionCondition.PREDICTED and not item.subjects:
                 return self._is_predicted
+            if item.condition is AssumptionCondition.PREDICTED and hasattr(expectation, "subject"):
+                unicast = _unicast_of(self._plan, expectation)
+                return self._is_predicted and not unicast.isdisjoint(item.subjects)
             return (
                 tool is not None
                 and tool.name in item.subjects

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable
 
-from multicast_harness._internal.plan.types.model import PeerKind, Plan
+from multicast_harness._internal.plan.types.model import Plan
 
 
 def networks_until(plan: Plan, until_s: float) -> list[Plan]:
@@ -36,13 +36,13 @@ def egress_ports(plan: Plan, senders: Collection[str], receivers: Collection[str
     parents = _search(plan, list(sending)[:1])
     links = [link for link in plan.links if link.a[0] in parents]
     if plan.routes or plan.vxlans or len(links) >= len(parents) or not sending.keys() <= parents.keys():
-        for switch in plan.switches:
-            onward = (
-                port.name
-                for port in switch.ports
-                if plan.routes or plan.vxlans or port.peer_kind is PeerKind.SWITCH
-            )
-            ports.setdefault(switch.name, set()).update(onward)
+        # The links include those to the members of an active-backup bond, which is planned as a switch.
+        for link in plan.links:
+            for name, port in (link.a, link.b):
+                ports.setdefault(name, set()).add(port)
+        if plan.routes or plan.vxlans:
+            for switch in plan.switches:
+                ports.setdefault(switch.name, set()).update(port.name for port in switch.ports)
         return ports
     all_receivers = sum(count for name, count in receiving.items() if name in parents)
     for name, uplink in reversed(parents.items()):

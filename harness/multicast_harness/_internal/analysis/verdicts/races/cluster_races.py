@@ -1,4 +1,4 @@
-"""Assumptions for passes of the built-in cluster node that a race or a small delay could reverse.
+"""Assumptions for verdicts on the built-in cluster node that a race or a small delay could reverse.
 
 The built-in node follows corosync's protocol, but not the order in which real processes handle simultaneous
 messages. The margins in this module come from the benchmark ``agreement.format_agreement``.
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import cached_property
 from itertools import pairwise, product
 
 from multicast_harness._internal.analysis.observations.history import History
@@ -21,19 +22,26 @@ from ..availability import Availability, Period, clipped
 from ..host_load import end_time_s
 from ..model import Status, Verdict
 from ..outages import evaluate_with_outages
+from ..token_filters import has_stateful_token_filter
 from .random_outcomes import HEAVY_LOSS, lossy_periods
 
 _DETECTION_TOKENS = 2.2
 """The token timeout plus the default consensus timeout, in token timeouts."""
 _MARGIN_TOKENS = 0.3
 """The time by which corosync's events differ from those of the built-in node, in token timeouts."""
+_FAILED_FIRST_MERGES = 2
+"""The number of attempts that can fail while three or more nodes start at the same time."""
 _REASONS = {
     "unstable-ring": "the nodes keep forming new rings, and races decide when corosync forms each ring and "
     "which nodes it excludes",
-    "stalled-ring": "a new ring delivers no messages, and a race decides whether corosync counts its votes "
-    "before it stalls",
+    "stalled-ring": "a new ring delivers no messages, and races decide which quorum state corosync keeps "
+    "and when it abandons the ring",
+    "split-start": "the nodes start without forming one ring, and the join messages that a switch floods "
+    "before it learns the group can delay their first rings",
+    "tracked-token": "a firewall accepts the token only in one conntrack state, which depends on the order "
+    "in which the nodes join",
     "lossy-link": "random loss decides when corosync loses its token or a link",
-    "event-time": "the result changes if corosync reacts slightly sooner or later, or needs a second attempt "
+    "event-time": "the result changes if corosync reacts slightly sooner or later, or needs further attempts "
     "to merge its rings",
 }
 
@@ -53,16 +61,23 @@ class ClusterRaces:
         self._events = [record for record in records if record.tool == cluster.number]
 
     def assumptions(self, verdict: Verdict) -> Iterator[Assumption]:
-        """Yield an assumption for the first race that could reverse a pass."""
+        """Yield an assumption for the first race that could reverse a pass or a failure."""
         expectation = verdict.expectation
         from_s, until_s = _start_time_s(expectation), end_time_s(expectation)
         window = (from_s - self._margin_s, until_s)
+        follows_from_split = self._follows_from_split(verdict)
         # Nodes that never manage to merge may still form one ring if they start in another order.
-        is_split_certain = _requires_only_split(expectation) and self._was_whole()
+        is_split_certain = follows_from_split and self._was_whole()
+        # A stall also keeps qdevice from registering, which changes the pauses of later rings.
+        depends_on_stall = _depends_on_membership(expectation) or self._cluster.quorum.device is not None
         if clipped(self._unstable_periods(), *window) and not is_split_certain:
             subject = "unstable-ring"
-        elif clipped(self._stalled_periods(), *window) and _depends_on_membership(expectation):
+        elif clipped(self._stalled_periods(), *window) and depends_on_stall:
             subject = "stalled-ring"
+        elif not follows_from_split and clipped(self._split_start_periods(), *window):
+            subject = "split-start"
+        elif not follows_from_split and self._has_stateful_token_filter:
+            subject = "tracked-token"
         elif clipped(self._lossy_periods(), *window):
             subject = "lossy-link"
         elif self._depends_on_event_times(verdict):
@@ -75,6 +90,33 @@ class ClusterRaces:
 
     def _was_whole(self) -> bool:
         return any(len(members) == len(self._cluster.hosts) for _, members in self._rings[0])
+
+    def _follows_from_split(self, verdict: Verdict) -> bool:
+        """Return whether any split ring gives this verdict, whichever nodes it excludes."""
+        expectation = verdict.expectation
+        if verdict.status is Status.PASSED:
+            return _requires_only_split(expectation)
+        if not isinstance(expectation, ExpectCluster) or not expectation.whole:
+            return False
+        return not self._is_whole_at(expectation.at_s)
+
+    def _is_whole_at(self, at_s: float) -> bool:
+        log, cluster = self._history.clusters, self._cluster
+        running = {node for node in cluster.hosts if log.is_running(node, at_s)}
+        return all(running.issubset(log.members(cluster.number, node, at_s)) for node in running)
+
+    @cached_property
+    def _has_stateful_token_filter(self) -> bool:
+        return has_stateful_token_filter(self._history.plan, self._cluster)
+
+    def _split_start_periods(self) -> Iterator[Period]:
+        """Yield the period in which the nodes of a multicast cluster can wait for peers that they have lost.
+
+        Linux reports a group a few ticks after the join, by which time corosync has sent its first message.
+        """
+        start_s = self._cluster.start_s
+        if self._cluster.destination is not None and not self._is_whole_at(start_s + self._cluster.token_s):
+            yield start_s, start_s + 2 * self._detection_s
 
     def _unstable_periods(self) -> Iterator[Period]:
         """Yield the periods in which a node fails to merge with a peer that it can partly reach.
@@ -90,12 +132,13 @@ class ClusterRaces:
                     yield split_s, until_s + self._cluster.token_s
 
     def _stalled_periods(self) -> Iterator[Period]:
-        """Yield the lifetime of each ring that never delivers a message, although it has time to do so."""
+        """Yield the lifetime of each ring that delivers no messages, unless another ring soon replaces it."""
         shortest_s = self._detection_s + self._availability.regular_s
         for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
             for ((formed_s, until_s), members), pause in product(rings, self._availability.pauses[node]):
                 is_silent = pause[0] <= formed_s and until_s <= pause[1]
-                if is_silent and len(members) > 1 and until_s - formed_s > shortest_s:
+                is_last = until_s >= self._availability.end_s
+                if is_silent and len(members) > 1 and (is_last or until_s - formed_s > shortest_s):
                     yield formed_s, pause[1]
 
     def _lossy_periods(self) -> Iterator[Period]:
@@ -115,7 +158,9 @@ class ClusterRaces:
     def _depends_on_event_times(self, verdict: Verdict) -> bool:
         expectation = verdict.expectation
         if isinstance(expectation, ExpectCluster):
-            return self._is_near_event(expectation) or self._is_near_pause_bound(expectation, verdict)
+            return self._is_near_event(expectation, verdict) or self._is_near_pause_bound(
+                expectation, verdict
+            )
         # The message statistics depend on how long a node takes to return to the ring.
         formed_s = self._cluster.start_s + 2 * self._detection_s
         return self._delay_s(formed_s, end_time_s(expectation)) > self._margin_s
@@ -125,22 +170,24 @@ class ClusterRaces:
 
         If nodes join a ring, the first attempt often fails, which costs one token timeout.
         """
-        longest_s = self._cluster.token_s + self._margin_s
-        earliest_s = from_s - longest_s
+        longest_s = self._margin_s
         for rings in self._rings:
-            for (_, before), ((formed_s, _), members) in pairwise(rings):
-                if earliest_s < formed_s <= until_s and not set(members) <= set(before):
-                    return longest_s
-        return self._margin_s
+            for index, ((_, before), ((formed_s, _), members)) in enumerate(pairwise(rings)):
+                attempts = _FAILED_FIRST_MERGES if index == 0 and len(members) > 2 else 1
+                delay_s = attempts * self._cluster.token_s + self._margin_s
+                if from_s - delay_s < formed_s <= until_s and not set(members) <= set(before):
+                    longest_s = max(longest_s, delay_s)
+        return longest_s
 
-    def _is_near_event(self, expectation: ExpectCluster) -> bool:
-        """Return whether the expectation fails if the events around its times occur sooner or later."""
+    def _is_near_event(self, expectation: ExpectCluster, verdict: Verdict) -> bool:
+        """Return whether the verdict is reversed if the events around its times occur sooner or later."""
         shifted = [replace(expectation, at_s=at_s) for at_s in self._shifted_times_s(expectation.at_s)]
         if expectation.new_rings is not None:
             shifted += [
                 replace(expectation, since_s=at_s) for at_s in self._shifted_times_s(expectation.since_s)
             ]
-        return any(evaluate_with_outages(self._history, item).status is Status.FAILED for item in shifted)
+        opposite = Status.FAILED if verdict.status is Status.PASSED else Status.PASSED
+        return any(evaluate_with_outages(self._history, item).status is opposite for item in shifted)
 
     def _shifted_times_s(self, at_s: float) -> Iterator[float]:
         """Yield the times whose state corosync could have at ``at_s``. No event moves across a step."""
@@ -164,7 +211,11 @@ class ClusterRaces:
         period_s = self._cluster.period_s
         shortest_s = verdict.longest_pause_s - self._margin_s - period_s
         delay_s = self._delay_s(expectation.since_s + self._cluster.token_s, expectation.at_s)
-        return max(shortest_s, 0.0) < least_s or verdict.longest_pause_s + delay_s + period_s > most_s
+        longest_s = verdict.longest_pause_s + delay_s + period_s
+        if verdict.status is Status.FAILED:
+            is_within_bounds = least_s <= verdict.longest_pause_s <= most_s
+            return not is_within_bounds and least_s < longest_s and shortest_s < most_s
+        return max(shortest_s, 0.0) < least_s or longest_s > most_s
 
 
 def _start_time_s(expectation: Expectation) -> float:

@@ -7,14 +7,12 @@ which order hosts join. The rules in this module read the records of that one ru
 from __future__ import annotations
 
 import math
-from bisect import bisect_right
 from collections.abc import Iterator
-from dataclasses import dataclass
 from functools import cached_property
 from itertools import product
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, Mode, TableUpdate
+from multicast_harness._internal.analysis.observations.model import Mode, TableUpdate
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -37,6 +35,7 @@ from multicast_harness._internal.plan.workloads.probe_replies import all_reply_s
 from multicast_harness._internal.scenario.profiles import DataPlane
 from ..pairs import Pair, select
 from ..vendor_defaults import Domain, Evaluated
+from .report_times import DelayedUpdate, delayed_updates
 
 HEAVY_LOSS = 0.05
 """The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""
@@ -48,7 +47,7 @@ _DEFAULT_RESPONSE_S = 10.0
 _REASONS = {
     "loss": "a link drops datagrams at random, and the expectation leaves too little margin for that",
     "lost-reports": "a link drops queries or reports at random",
-    "response-time": "hosts answer queries after a random delay, which can move a change of the snooping "
+    "response-time": "hosts send reports after a random delay, which can move a change of the snooping "
     "tables across a time in the expectation",
     "late-renewal": "the membership interval is so close to the query interval that the random delay of a "
     "response decides whether a membership expires",
@@ -70,14 +69,6 @@ def lossy_periods(plan: Plan) -> Iterator[tuple[Impairment, float, float]]:
                 if 0 < impairment.effective_loss < 1:
                     yield impairment, at_s, next_change_s.get(end.end, math.inf)
             next_change_s[end.end] = at_s
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Response:
-    """A table change that follows from the response to a query, and the earliest time at which it can."""
-
-    update: TableUpdate
-    earliest_s: float
 
 
 class RandomOutcomes:
@@ -232,14 +223,17 @@ class RandomOutcomes:
             has_querier = any(name in domain.switches and domain.switches[name].queriers for name in bridges)
             return has_querier and domain.saw(ActionKind.LINK_UP, ActionKind.TOPOLOGY_CHANGE)
         # Find the first datagram that must be pruned. It still arrives if the bridge floods slightly longer.
-        if isinstance(expectation, ExpectStop):
-            from_s = expectation.latest_s
-        elif isinstance(expectation, ExpectDelivery) and expectation.loss_at_least > 0:
-            from_s = evaluated.from_s
-        else:
+        if not isinstance(expectation, ExpectStop | ExpectDelivery):
             return False
         stream = self._plan.stream(expectation.subject.streams[0])
-        sent_s = stream.sent_at(stream.sequence_at(from_s))
+        if isinstance(expectation, ExpectStop):
+            number = stream.sequence_at(expectation.latest_s)
+        elif expectation.loss_at_least > 0:
+            first, end = stream.sequence_at(evaluated.from_s), stream.sequence_at(evaluated.until_s)
+            number = end - math.ceil(expectation.loss_at_least * (end - first))
+        else:
+            return False
+        sent_s = stream.sent_at(number)
         earliest_s = max(sent_s - _BRIDGE_LATENESS_S, 0.0)
         for name in bridges:
             for event in self._history.switches.until(name, sent_s):
@@ -258,7 +252,8 @@ class RandomOutcomes:
         delay_s = max((querier.max_response_s for querier in domain.queriers), default=_DEFAULT_RESPONSE_S)
         checked_rounds = set()
         for response in responses:
-            update, latest_s = response.update, response.earliest_s + delay_s
+            update = response.update
+            latest_s = response.latest_s or response.earliest_s + delay_s
             if update.at_s > latest_s or response.earliest_s > evaluated.until_s:
                 continue
             if not _is_relevant(update.switch, evaluated, domain):
@@ -278,25 +273,10 @@ class RandomOutcomes:
                     yield "suppression"
 
     @cached_property
-    def _responses(self) -> list[_Response]:
-        """The member entries that appear after a query, or that expire after the last response to one."""
-        steps_s = {action.at_s for action in self._plan.actions}
-        responses = []
-        for switch in self._plan.switches:
-            queries_s: list[float] = []
-            for event in self._history.switches.until(switch.name, math.inf):
-                if isinstance(event, Igmp) and event.what == "query" and not event.group:
-                    queries_s.append(event.at_s)
-                if not isinstance(event, TableUpdate) or event.at_s <= 0 or event.at_s in steps_s:
-                    continue
-                if event.cause.kind is CauseKind.MEMBER_AGED:
-                    age_s = switch.behaviour[Dialect(event.protocol)].membership_interval_s
-                elif event.cause.kind is CauseKind.REPORT:
-                    age_s = 0.0
-                else:
-                    continue
-                if count := bisect_right(queries_s, event.at_s - age_s):
-                    responses.append(_Response(update=event, earliest_s=queries_s[count - 1] + age_s))
+    def _responses(self) -> list[DelayedUpdate]:
+        responses: list[DelayedUpdate] = []
+        for switch, dialect in product(self._plan.switches, Dialect):
+            responses += delayed_updates(self._history, switch, dialect)
         return responses
 
     def _lacks_member(self, learned: TableUpdate, at_s: float) -> bool:

@@ -1,4 +1,8 @@
-"""Connect the quorum service to a cluster node's Totem ring and sockets."""
+"""Connect the quorum service to a cluster node's Totem ring and sockets.
+
+Corosync synchronises its services one at a time, in the order of their IDs (exec/sync.c). The members of a
+new ring therefore exchange their votes only after CPG's downlists, which name the departed nodes.
+"""
 
 from __future__ import annotations
 
@@ -30,6 +34,9 @@ class QuorumLayer:
         """The number of the socket for the connection to qnetd, or 0 if the node has no quorum device."""
         self.has_left = False
         """Whether the ring has delivered this node's announcement that it is leaving."""
+        self.must_send_downlist = False
+        """Whether the owner has yet to send this node's downlist in the current ring."""
+        self._awaited_downlists: set[int] = set()
         self._number = number
         self._ids = (0, *config.node_ids)
         self._config_version = config.config_version
@@ -48,7 +55,13 @@ class QuorumLayer:
     def ring_formed(self, representative: int, sequence: int, members: tuple[int, ...], now: float) -> None:
         """Begin the synchronisation of a new ring."""
         ids, self._is_alone = self._ids, len(members) == 1
+        self.must_send_downlist = not self._is_alone
+        self._awaited_downlists = set() if self._is_alone else set(members)
         self.service.ring_formed((ids[representative], sequence), tuple(ids[node] for node in members), now)
+
+    def deliver_downlist(self, sender: int) -> None:
+        """Record that the ring has delivered a member's downlist."""
+        self._awaited_downlists.discard(sender)
 
     def deliver(self, sender: int, data: bytes, now: float) -> None:
         """Process node info that the ring has delivered."""
@@ -80,8 +93,10 @@ class QuorumLayer:
             payloads = service.device.flush(now)
             if not route.is_blocked:
                 effects += (Transmit(payload=data, to=route.server, socket=self.socket) for data in payloads)
-        messages = [self._pack(info) for info in service.outbox]
         service.events.clear()
+        if self._awaited_downlists:
+            return []
+        messages = [self._pack(info) for info in service.outbox]
         service.outbox.clear()
         return messages
 

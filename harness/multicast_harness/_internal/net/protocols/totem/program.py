@@ -33,8 +33,8 @@ The value was measured with corosync 3.1.7 on a single machine under load.
 _DOWNLIST_BYTES = 1568
 """The size of the list of departed nodes that each member sends in a new ring (exec/cpg.c).
 
-The list has room for 384 nodes, and follows the votes. A path that drops full-sized packets therefore
-stalls every new ring, however small the application's messages are.
+The list has room for 384 nodes. A path that drops full-sized packets therefore stalls every new ring before
+its votes are counted, however small the application's messages are.
 """
 _DOWNLIST_PREFIX = b"downlist"
 _LEAVE_S = 0.4
@@ -288,13 +288,14 @@ class ClusterNode:
         if quorum is None or self._ended:
             return
         results: list[ring.Effect] = []
+        if quorum.must_send_downlist:
+            quorum.must_send_downlist = False
+            results += self.totem.send_urgent(self._downlist, now)
         for message in quorum.flush(now, done):
             self.on_change()
             results += self.totem.send_urgent(message, now)
         if self.totem.is_paused and self._is_in_ring and not quorum.service.is_synchronising:
             self.on_change()
-            if len(self.totem.members) > 1:
-                results += self.totem.send_urgent(self._downlist, now)
             results += self.totem.resume(now)
         self._quorum_due_s = min(quorum.service.due_s, self._leaves_s)
         self._apply_effects(results, now, done)
@@ -317,7 +318,9 @@ class ClusterNode:
                     self._quorum.deliver(effect.sender, effect.data, now)
                     self._has_quorum_input = True
                 case ring.Delivered() if effect.data.startswith(_DOWNLIST_PREFIX):
-                    pass
+                    if self._quorum is not None:
+                        self._quorum.deliver_downlist(effect.sender)
+                        self._has_quorum_input = True
                 case ring.Delivered():
                     done += self.application.receive(effect)
                 case ring.SendToAll():

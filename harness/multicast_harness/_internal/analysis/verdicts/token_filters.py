@@ -1,6 +1,7 @@
-"""Explains why a node cannot form a ring of one: its firewall drops the token that it sends to itself.
+"""Evaluates the nodes' firewalls for the token of a cluster with the transport udp or udpu.
 
-Such a node keeps reporting its last membership and quorum.
+A node whose firewall drops the token that it sends to itself cannot form a ring of one. Such a node keeps
+reporting its last membership and quorum.
 """
 
 from __future__ import annotations
@@ -8,13 +9,14 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
-from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, State
+from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, Packet, State
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
 from multicast_harness._internal.net.protocols.fragments import packet_sizes
 from multicast_harness._internal.plan.router_rules import RouterFirewall, commands_at
 from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
+from multicast_harness._internal.site.cluster import Transport
 from ..observations.history import History
 
 _HOPS = 64
@@ -38,19 +40,60 @@ def explain_own_token(history: History, cluster: PlanCorosync, at_s: float) -> s
     return ""
 
 
-def _dropping_rule(plan: Plan, cluster: PlanCorosync, node: str, at_s: float) -> str:
-    settings = cluster.on(node)
-    interface = plan.host(cluster.endpoints(cluster.knet.links[0])[cluster.hosts.index(node)])
-    address = interface.unicast_for(cluster.group)
-    firewall = _firewall_at(plan, interface.owner, at_s)
-    token = udp_packet(
-        address,
-        address,
+def has_stateful_token_filter(plan: Plan, cluster: PlanCorosync) -> bool:
+    """Return whether the conntrack state of a token between two nodes decides if a firewall accepts it.
+
+    With udpu, a token counts as a reply once another token has travelled in the opposite direction. Among
+    three or more nodes, that happens only if they pass through a ring of two.
+    """
+    if len(cluster.hosts) < 3 or cluster.transport is not Transport.UDPU:
+        return False
+    for node in cluster.hosts:
+        interface = _interface(plan, cluster, node)
+        if not plan.host(interface.owner).firewall:
+            continue
+        firewall = _firewall_at(plan, interface.owner, plan.duration_s)
+        for peer in cluster.hosts:
+            if peer == node:
+                continue
+            for direction, ends in ((Direction.IN, (peer, node)), (Direction.OUT, (node, peer))):
+                token = replace(_token(plan, cluster, *ends), interface=interface.interface)
+                if _depends_on_state(firewall, token, direction):
+                    return True
+    return False
+
+
+def _depends_on_state(firewall: RouterFirewall, packet: Packet, direction: Direction) -> bool:
+    try:
+        new = firewall.evaluate(packet, direction=direction)
+        established = firewall.evaluate(replace(packet, state=State.ESTABLISHED), direction=direction)
+    except UnsupportedRuleError:
+        return firewall.tracks_connections
+    return new.passes != established.passes
+
+
+def _interface(plan: Plan, cluster: PlanCorosync, node: str) -> PlanHost:
+    return plan.host(cluster.endpoints(cluster.knet.links[0])[cluster.hosts.index(node)])
+
+
+def _token(plan: Plan, cluster: PlanCorosync, sender: str, receiver: str) -> Packet:
+    settings = cluster.on(sender)
+    interface = _interface(plan, cluster, sender)
+    source = interface.unicast_for(cluster.group)
+    return udp_packet(
+        source,
+        _interface(plan, cluster, receiver).unicast_for(cluster.group),
         settings.port,
         _HOPS,
-        packet_sizes(TOKEN_BYTES, interface.mtu, address.version),
+        packet_sizes(TOKEN_BYTES, interface.mtu, source.version),
         source_port=settings.token_source_port,
     )
+
+
+def _dropping_rule(plan: Plan, cluster: PlanCorosync, node: str, at_s: float) -> str:
+    settings = cluster.on(node)
+    firewall = _firewall_at(plan, _interface(plan, cluster, node).owner, at_s)
+    token = _token(plan, cluster, node, node)
     # With equal ports, conntrack takes every token after the first for a reply.
     later = State.ESTABLISHED if token.source_port == token.destination_port else State.NEW
     checks = [(Direction.OUT, token), *((direction, replace(token, state=later)) for direction in Direction)]

@@ -1,0 +1,83 @@
+"""Finds the changes of snooping tables whose time depends on the random delay of a host's report."""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_right
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness._internal.net.protocols.causes import CauseKind
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.model import PlanSwitch
+
+_REPETITION_S = {
+    (Dialect.IGMP, "report v1"): 10.0,
+    (Dialect.IGMP, "report v2"): 10.0,
+    (Dialect.IGMP, "report v3"): 1.0,
+    (Dialect.MLD, "report v1"): 30.0,
+    (Dialect.MLD, "report v2"): 1.0,
+}
+"""The time after a join within which Linux repeats its report, by the type of the report.
+
+This is the unsolicited report interval. On a new interface, Linux 6.1 can repeat an MLDv1 report three times.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DelayedUpdate:
+    """A table change that follows from a report, and the period in which it can occur.
+
+    ``latest_s`` is None for the response to a query, where the querier's maximum response time applies.
+    """
+
+    update: TableUpdate
+    earliest_s: float
+    latest_s: float | None = None
+
+
+def delayed_updates(history: History, switch: PlanSwitch, dialect: Dialect) -> Iterator[DelayedUpdate]:
+    """Yield the member entries that appear after a query, or that expire after a delayed report."""
+    steps_s = {action.at_s for action in history.plan.actions}
+    intervals_s = _membership_intervals_s(history, switch, dialect)
+    queries_s: list[float] = []
+    reports: dict[tuple[str, str], Igmp] = {}
+    joins: dict[tuple[str, str], Igmp] = {}
+    for event in history.switches.until(switch.name, math.inf):
+        if not isinstance(event, Igmp | TableUpdate) or event.protocol != dialect.value:
+            continue
+        entry = (event.port, event.group)
+        if isinstance(event, Igmp):
+            if event.what == "query" and not event.group:
+                queries_s.append(event.at_s)
+            elif (dialect, event.what) in _REPETITION_S:
+                reports[entry] = event
+            continue
+        is_scheduled = event.at_s <= 0 or event.at_s in steps_s
+        if event.cause.kind is CauseKind.MEMBER_AGED:
+            join = joins.pop(entry, None)
+            for interval_s in intervals_s:
+                yield from _after_query(event, queries_s, interval_s)
+                if join is not None:
+                    earliest_s = join.at_s + interval_s
+                    latest_s = earliest_s + _REPETITION_S[dialect, join.what]
+                    yield DelayedUpdate(update=event, earliest_s=earliest_s, latest_s=latest_s)
+        elif event.cause.kind is CauseKind.REPORT and not is_scheduled:
+            yield from _after_query(event, queries_s, 0.0)
+        elif event.cause.kind is CauseKind.REPORT and entry in reports:
+            joins[entry] = reports[entry]
+
+
+def _after_query(update: TableUpdate, queries_s: list[float], age_s: float) -> Iterator[DelayedUpdate]:
+    """Relate an update to the last query before its report, which arrived ``age_s`` earlier."""
+    if count := bisect_right(queries_s, update.at_s - age_s):
+        yield DelayedUpdate(update=update, earliest_s=queries_s[count - 1] + age_s)
+
+
+def _membership_intervals_s(history: History, switch: PlanSwitch, dialect: Dialect) -> list[float]:
+    """Return every membership interval that a switch has during the run."""
+    behaviours = [action.behaviour for action in history.plan.actions if action.target == switch.name]
+    behaviours.append(switch.behaviour)
+    return sorted({item[dialect].membership_interval_s for item in behaviours if dialect in item})
