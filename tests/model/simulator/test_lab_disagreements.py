@@ -295,3 +295,12 @@ def test_switch_in_front_of_a_bonded_receiver_has_its_assumptions():
         network, STREAM.replace("[n2, n3]", "n2"), "deliver: s, to: n3, from: 4.1s, result: none"
     )
     assert random_causes(verdict) == ["bridge-timer"]
+
+
+def test_invalid_switch_beside_a_port_delay_is_a_validation_error():
+    network = (
+        "switches: {a: {profile: class-d}, b: {profile: no-such-profile}}, links: [[a, b]], "
+        "nodes: {n1: {bond: {mode: 802.3ad, on: [a, a]}}, n2: {on: a}, n3: {on: b}}"
+    )
+    with pytest.raises(ScenarioError, match="no-such-profile"):
+        verdict_of(network, STREAM, "deliver: s, result: all")

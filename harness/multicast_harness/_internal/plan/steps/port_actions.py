@@ -17,7 +17,8 @@ from .late_start import LINK_FIRST_S
 def with_port_delays(actions: Sequence[Action], network: PlannedNetwork) -> Sequence[Action]:
     """Return the actions, which must be sorted by time, together with those of the blocking ports."""
     later = (switch for action in actions for switch in action.switches)
-    if not has_port_delays(chain(network.switches, later)):
+    # An incomplete network lacks its invalid switches, and the planner is about to report their errors.
+    if not network.complete or not has_port_delays(chain(network.switches, later)):
         return actions
     return tuple(_PortActions(network).merge(actions))
 
