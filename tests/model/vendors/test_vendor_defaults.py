@@ -157,7 +157,7 @@ traffic: {{app: {{{traffic}}}, background: {{group: 239.192.0.9}}}}
 expect: [{{{expectation}}}]
 """
 MESH = "mesh: all, group: 239.192.3.20"
-RING = "cluster: app, at: 9s, ring: whole"
+RING = "cluster: app, at: 12s, ring: whole"
 
 
 @pytest.mark.parametrize(
