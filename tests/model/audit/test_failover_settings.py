@@ -102,6 +102,19 @@ def test_updelay_is_the_remedy_for_a_blocking_link_between_switches(capsys):
     assert added_lines(findings["switch-restart"]) == commands
 
 
+@pytest.mark.parametrize(
+    ("updelay", "has_uplink", "is_doubt"), [(35000, True, True), (35000, False, False), (65000, True, False)]
+)
+def test_updelay_depends_on_the_timers_of_an_unknown_root(capsys, updelay, has_uplink, is_doubt):
+    switches = two_switches("")
+    if has_uplink:
+        uplink = "interface GigabitEthernet1/0/40\n switchport mode trunk\n"
+        switches["left.cfg"] = switches["left.cfg"].replace("interface ", f"{uplink}interface ", 1)
+    report, _ = audited(capsys, switches, HOST + f" bond-updelay {updelay}\n")
+    (timers,) = [entry for entry in report["assumptions"] if entry["code"] == "root-timers"]
+    assert timers["can_hide_failure"] is is_doubt
+
+
 def test_fast_lacp_rate_is_proposed_only_for_the_slow_side(capsys):
     text = "version 15.2\nhostname rack\nvtp mode transparent\nvlan 44\n"
     for number in NUMBERS:

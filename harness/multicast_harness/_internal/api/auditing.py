@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..changes.planned.origin import apply_to_origin
+from ..changes.planned.origin import apply_to_origin, has_unknown_switch
 from ..engine.batch.coordinator import Batch
 from ..search.audit import run
 from ..search.audit.model import AuditResult
@@ -39,6 +39,7 @@ def audit(
         pairs=pairs,
         batch=executor,
         on_progress=on_progress,
+        has_unknown_switch=has_unknown_switch,
     )
     changes = apply_to_origin(
         [finding.remedy.change for finding in result.findings], variant, options.fencing

@@ -14,13 +14,12 @@ from ..image_sources import ImageSource, parse_source
 from ..ingest.load import Site
 from ..ingest.outputs.cluster.daemon_state import parse_corosync_release
 from ..net.protocols.knet.config import ping_timers
+from ..scenario.cluster_config.old_versions import has_old_default_token
 from ..site.cluster import ClusterConfig, Transport
 from ..site_options import FLAGS
 from ..text import join_names
 
 _IMAGE_NAME = "site"
-_EARLY_RELEASES = "3.0."
-"""The prefix of the releases of corosync 3 whose default token timeout is 1 s, and not 3 s."""
 _KNET_MODULES = ("totem.crypto_model", "totem.knet_compression_model", "knet_transport")
 """The endings of the keys that select a part of kronosnet which some releases and builds lack."""
 _MIN_PING_TIMEOUT_S = 0.2
@@ -104,8 +103,7 @@ def _knet_modules(config: ClusterConfig | None) -> set[str]:
 
 
 def _has_longer_default_token(lab: str, site_releases: Collection[str]) -> bool:
-    is_short_on_site = any(release.startswith(_EARLY_RELEASES) for release in site_releases)
-    return is_short_on_site and not lab.startswith(_EARLY_RELEASES)
+    return any(map(has_old_default_token, site_releases)) and not has_old_default_token(lab)
 
 
 def _uses_default_token(config: ClusterConfig | None) -> bool:

@@ -225,6 +225,8 @@ class ClusterConfig:
     """The model of the quorum device, or "disk" for the quorum disk of cman."""
     major_version: int = field(default=3, repr=False)
     """The version of corosync that runs the file. Parsers cannot know it, so ``for_version`` sets it."""
+    default_token_s: float = field(default=TOKEN_S, compare=False, repr=False)
+    """The token timeout of the installed release of corosync 3, for a file that sets none."""
     text: str = field(default="", compare=False, repr=False)
     """The text of the file, which may contain secrets."""
     xml_declaration: str = field(default="", compare=False, repr=False)
@@ -244,7 +246,7 @@ class ClusterConfig:
         """The token timeout, including the time that corosync adds for each node beyond the second."""
         coefficient_s = self.times.token_coefficient_s
         step_s = TOKEN_COEFFICIENT_S if coefficient_s is None else coefficient_s
-        return (self.times.token_s or TOKEN_S) + max(0, len(self.nodes) - 2) * step_s
+        return (self.times.token_s or self.default_token_s) + max(0, len(self.nodes) - 2) * step_s
 
     @property
     def consensus_s(self) -> float:

@@ -27,6 +27,10 @@ BULK_TRAFFIC = re.compile(
     r"(?<![a-z0-9])(?:ceph|storage|iscsi|nfs|san|drbd|backup|migration|vms?|guests?)\d*(?![a-z0-9])", re.I
 )
 """Matches the labels of ports for storage or virtual machines."""
+_STORAGE_SERVER = re.compile(
+    r"(?<![a-z])(?:(?:true|free)?nas|san|nfs|iscsi|storage|filer|backup|pbs|synology|qnap|netapp)(?![a-z])",
+    re.I,
+)
 
 _WORD = re.compile(r"[a-z0-9]+")
 # The following patterns apply to the words that remain when the device names are removed from a description.
@@ -90,6 +94,11 @@ def is_upstream(description: str) -> bool:
     """Return whether a port is described as leading to a router, or towards the rest of the network."""
     # In "core downlink", the first word names the network's tier, and not the far end.
     return _UPSTREAM.search(description) is not None and _DOWNSTREAM.search(description) is None
+
+
+def is_storage_server(description: str) -> bool:
+    """Return whether the description of a port that leads to no node suggests a storage or backup server."""
+    return _STORAGE_SERVER.search(description) is not None
 
 
 def may_describe_other_device(description: str, nodes: Iterable[str]) -> bool:

@@ -11,7 +11,7 @@ from .tree_settings import INHERITED, Edge, TreeProtocol, TreeSettings
 USUAL_ROOT_TIMERS = "a root bridge outside the input is assumed to have at most the default forward delay"
 FORWARD_DELAY_S, MAX_AGE_S = 15.0, 20.0
 """The default timers of IEEE 802.1D, which every supported platform uses."""
-MAX_FORWARD_DELAY_S = 30.0
+MIN_FORWARD_DELAY_S, MAX_FORWARD_DELAY_S = 4.0, 30.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +92,14 @@ def port_tree(device: Device, port: Port, vlans: Collection[int]) -> PortTree:
         scopes = list(dict.fromkeys(device.vlan_trees.get(vlan, INHERITED) for vlan in sorted(vlans)))
     trees = (_resolve(device, port, scope) for scope in scopes)
     return max(trees, key=lambda tree: (tree.runs, not tree.auto_edge, tree.forward_delay_s))
+
+
+def depends_on_root(shortest_s: float, longest_s: float, usual_s: float = 2 * FORWARD_DELAY_S) -> bool:
+    """Return whether a timer in a range may outlast the usual blocking time of a port, but not the longest.
+
+    With a shorter timer, the usual delay already interrupts everything that depends on the port.
+    """
+    return longest_s >= usual_s and shortest_s < 2 * MAX_FORWARD_DELAY_S
 
 
 def longest_forward_delay_s(link_trees: Iterable[PortTree]) -> float:

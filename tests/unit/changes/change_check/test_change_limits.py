@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.cli import execute
+from multicast_harness._internal.scenario.cluster_config.editing import without_device
 
 from support.changes.address_edits.site import NODES, UNUSED, Address, healthy_site, node_address
 from support.sites.editing import Files, append, sub, write
@@ -161,18 +163,42 @@ def test_changed_open_vswitch_option_is_listed():
     assert status_with("uncompared-tool", report) == ("passed", True)
 
 
-@pytest.mark.parametrize("nftables", [0, 1])
-def test_changed_guest_rule_is_listed_with_proxmox_firewall(nftables):
+@pytest.mark.parametrize(
+    ("nftables", "option", "passes"), [(0, "dhcp: 0", True), (1, "dhcp: 0", False), (1, "dhcp: 1", True)]
+)
+def test_dhcp_option_of_a_guest_precedes_its_rules_with_proxmox_firewall(nftables, option, passes):
     guest = "pve1/etc/pve/firewall/100.fw"
     files = [
         write("pve1/etc/pve/firewall/cluster.fw", "[OPTIONS]\nenable: 1\n"),
         write("pve1/etc/pve/nodes/pve1/host.fw", f"[OPTIONS]\nnftables: {nftables}\n"),
-        write(guest, "[OPTIONS]\nenable: 1\n[RULES]\n"),
+        write(guest, "[OPTIONS]\nenable: 1\npolicy_in: ACCEPT\n"),
     ]
 
-    report = check(append(guest, "IN ACCEPT -p tcp -dport 443\n"), preparation=files)
+    report = check(append(guest, f"{option}\n[RULES]\nIN ACCEPT -p udp\n"), preparation=files)
 
-    assert status_with("uncompared-tool", report) == ("passed", bool(nftables))
+    assert (report.status == "passed") is passes
+
+
+@pytest.mark.parametrize(
+    ("address", "expected"), [("2001:db8::1/64", ("unverified", True)), ("fd00::1/127", ("passed", False))]
+)
+def test_static_interface_must_keep_a_router_that_advertises_a_prefix(address, expected):
+    router = sub("cat1.cfg", "^end", f"interface Vlan60\n ipv6 address {address}\nend")
+    move = sub("cat1.cfg", "10,60,100", "10,45,60,100"), sub(INTERFACES, r"vmbr0\.60", "vmbr0.45")
+
+    assert status_with("dhcp-server", check(*move, preparation=[router])) == expected
+
+
+@pytest.mark.parametrize(("release", "token_s"), [("3.0.4", 1.65), ("3.1.7", 3.65)])
+def test_order_search_uses_the_default_token_timeout_of_the_installed_release(release, token_s):
+    folder = healthy_site().write(Path("site"))
+    banner = f"root@pve1:~# corosync -v\nCorosync Cluster Engine, version '{release}'\n"
+    (folder / "version.txt").write_text(banner)
+
+    needs = ChangeCheck(*read_snapshots(folder, folder)).needs
+
+    for config in (*needs.old.running.values(), without_device(needs.new.config)):
+        assert config.token_s == pytest.approx(token_s)
 
 
 def test_long_token_timeout_makes_the_timers_of_an_unknown_root_decisive():

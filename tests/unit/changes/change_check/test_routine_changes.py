@@ -49,14 +49,14 @@ def before_end(text):
 
 
 def test_gateway_may_move_with_all_of_its_users():
-    assert check([*NO_BRIDGES, NO_PRINTER], MOVE_GATEWAY).status == "passed"
+    assert check([NO_PRINTER], MOVE_GATEWAY).status == "passed"
 
 
 @pytest.mark.parametrize(
     "preparation",
     [
         NO_BRIDGES,
-        [NO_PRINTER],
+        [NO_PRINTER, write("pve1/etc/pve/lxc/100.conf", "net0: name=eth0,gw=10.51.10.1\n")],
         [*NO_BRIDGES, sub("cat1.cfg", "printer", "pve1 ipmi")],
         [*NO_BRIDGES, NO_PRINTER, before_end("interface Vxlan1\n vxlan vlan 10 vni 10010")],
     ],
@@ -64,6 +64,81 @@ def test_gateway_may_move_with_all_of_its_users():
 )
 def test_gateway_with_possible_other_users_is_lost(preparation):
     assert [loss.selector for loss in check(preparation, MOVE_GATEWAY).losses] == ["cat1:Vlan10"]
+
+
+def trunk(description, vlans="all"):
+    settings = f" description {description}\n switchport mode trunk\n switchport trunk allowed vlan {vlans}"
+    return before_end(f"interface GigabitEthernet1/0/40\n{settings}")
+
+
+def renumber(files):
+    return sub(files, r"10\.51\.60\.", "10.51.61.")
+
+
+STORAGE_CFG, NAS_INTERFACES = "pve1/etc/pve/storage.cfg", "nas/etc/network/interfaces"
+MOUNT = write(STORAGE_CFG, "nfs: images\n\tserver 10.51.60.5\n")
+NAS = [
+    trunk("nas eth0", "60"),
+    write(NAS_INTERFACES, "auto eth0.60\niface eth0.60 inet static\n\taddress 10.51.60.5/24\n"),
+]
+ROUTED_STORAGE = before_end("interface Vlan60\n ip address 10.51.60.1 255.255.255.0")
+STORAGE_NAME = append("pve*/etc/hosts", "10.51.60.11 pve1-storage\n")
+CEPH = write("ceph.conf", "[global]\npublic_network = 10.51.10.0/24\ncluster_network = 10.51.60.0/24\n")
+RENUMBERINGS = {
+    "nodes only": ([trunk("uplink")], [], "passed"),
+    "new VLAN": ([], [sub(INTERFACES, r"vmbr0\.60", "vmbr0.45"), sub("cat1.cfg", ",60,", ",45,")], "passed"),
+    "switch follows": ([ROUTED_STORAGE], [renumber("cat1.cfg")], "passed"),
+    "server follows": ([*NAS, MOUNT], [renumber(NAS_INTERFACES), renumber(STORAGE_CFG)], "passed"),
+    "name follows": ([STORAGE_NAME], [renumber("pve*/etc/hosts")], "passed"),
+    "Ceph follows": ([CEPH], [renumber("ceph.conf")], "passed"),
+    "monitor map remains": (
+        [write("ceph.conf", "[global]\nmon_host = 10.51.60.11\n")],
+        [renumber("ceph.conf")],
+        "unverified",
+    ),
+    "node remains": ([], [sub(FIRST, r"\.61\.", ".60.")], "failed"),
+    "mistyped subnet": ([], [sub(FIRST, r"\.61\.", ".16.")], "failed"),
+    "duplicate": ([], [sub(FIRST, r"61\.11", "61.12")], "failed"),
+    "switch remains": ([ROUTED_STORAGE], [], "failed"),
+    "server remains": (NAS, [], "failed"),
+    "mount remains": ([*NAS, MOUNT], [renumber(NAS_INTERFACES)], "failed"),
+    "name remains": ([STORAGE_NAME], [], "failed"),
+    "monitor remains": ([write("ceph.conf", "[global]\nmon_host = 10.51.60.5\n")], [], "failed"),
+    "unknown server": ([trunk("nas uplink")], [], "failed"),
+    "uplink lists the VLAN": ([trunk("uplink", "10,60")], [], "failed"),
+    "Ceph leaves a mount": ([CEPH, MOUNT], [renumber("ceph.conf")], "failed"),
+    "Ceph leaves a server": ([CEPH, *NAS], [renumber("ceph.conf")], "failed"),
+    "Ceph leaves an unknown server": ([CEPH, trunk("nas", "60")], [renumber("ceph.conf")], "failed"),
+}
+
+
+@pytest.mark.parametrize(("preparation", "edits", "status"), RENUMBERINGS.values(), ids=RENUMBERINGS)
+def test_subnet_may_be_renumbered_only_with_all_of_its_users(preparation, edits, status):
+    assert check(preparation, [renumber(INTERFACES), *edits]).status == status
+
+
+def test_server_that_changes_its_address_alone_is_lost():
+    assert check(NAS, [sub(NAS_INTERFACES, r"60\.5", "60.6")]).status == "failed"
+
+
+@pytest.mark.parametrize(
+    "mistake",
+    [sub("cat1.cfg", r"255\.0", "255.128"), sub(INTERFACES, "254", "245"), sub(FIRST, "254", "1")],
+    ids=["mask", "typo", "forgotten node"],
+)
+def test_inconsistent_gateway_move_fails(mistake):
+    assert check([NO_PRINTER], [*MOVE_GATEWAY, mistake]).status == "failed"
+
+
+@pytest.mark.parametrize(
+    ("rule", "status"), [("SSH(ACCEPT) -source 10.51.10.0/24", "passed"), ("SSH(DROP)", "failed")]
+)
+def test_accepted_firewall_restriction_must_keep_the_needs(rule, status):
+    path = "pve1/etc/pve/firewall/cluster.fw"
+    firewall = write(path, "[OPTIONS]\nenable: 1\n[RULES]\nIN SSH(ACCEPT)\n")
+
+    assert check([firewall], [sub(path, "SSH.*", rule)]).status != "passed"
+    assert check_change("old", "new", accept_loss=["firewall"]).status == status
 
 
 def test_gateway_that_remains_a_name_server_is_lost():

@@ -376,6 +376,8 @@ class ChangeCheck:
             return None
         if network.is_ipv6 != self._is_ipv6_cluster:
             return None
+        if self.needs is not None:
+            config = self.needs.old.config  # This has the default timeout of the installed release.
         return {
             "corosync": "all",
             "group": network.today.workload.group,

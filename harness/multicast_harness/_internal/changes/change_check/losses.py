@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.site.names import match_port_name
@@ -54,6 +54,19 @@ class PossibleLoss(Unverified):
     """A removed path on which no known host depends. ``--accept-loss`` accepts it like a certain loss."""
 
     loss: ConnectivityLoss
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PossibleDrop(Unverified):
+    """A line with which the firewall of ``host`` may drop more packets."""
+
+    host: str
+
+    def as_possible_loss(self) -> PossibleLoss:
+        """Return a finding that ``--accept-loss`` accepts. Use it only if the firewall passes all needs."""
+        values = asdict(self)
+        loss = ConnectivityLoss(device=values.pop("host"), port="firewall", reason=self.reason)
+        return PossibleLoss(**values, loss=loss)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

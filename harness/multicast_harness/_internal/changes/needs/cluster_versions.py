@@ -15,8 +15,10 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresse
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.scenario.cluster_config.old_versions import (
     CURRENT_VERSION,
+    OLD_TOKEN_MS,
     corosync_3_errors,
     for_version,
+    has_old_default_token,
     implied_version,
 )
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Program, Transport
@@ -77,6 +79,8 @@ def _resolve_cluster(site: Site, old: Site, installed: int) -> ClusterConfig:
     assert site.cluster is not None and old.cluster is not None
     version = _version_for(site.cluster, old.cluster, installed)
     config = for_version(site.cluster, version)
+    if any(map(has_old_default_token, old.corosync_releases)):
+        config = replace(config, default_token_s=OLD_TOKEN_MS / 1000)
     if not config.nodes and config.transport is Transport.UDP:
         # Without a node list, the hosts' files show the nodes. A site without such files keeps OLD's.
         site_with_hosts = site if site.hosts else old

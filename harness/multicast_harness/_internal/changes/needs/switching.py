@@ -311,16 +311,16 @@ class Switching:
         if tree.auto_edge:
             return _AUTO_EDGE_S
         root_delay_s = longest_forward_delay_s(self._link_trees(switch.name, vlans))
-        if tree.forward_delay_s < FORWARD_DELAY_S and self._has_unknown_switch:
+        if tree.forward_delay_s < FORWARD_DELAY_S and self.has_unknown_switch:
             root_delay_s = max(root_delay_s, FORWARD_DELAY_S)  # It may be the root, with the default timers.
         return 2 * max(tree.forward_delay_s, root_delay_s)  # one delay each for listening and for learning
 
     def has_assumed_delay(self, port: ActivePort) -> bool:
         """Return whether a root bridge outside the input may make a port block for longer."""
-        return port.delay_s > _AUTO_EDGE_S and self._has_unknown_switch
+        return port.delay_s > _AUTO_EDGE_S and self.has_unknown_switch
 
     @cached_property
-    def _has_unknown_switch(self) -> bool:
+    def has_unknown_switch(self) -> bool:
         """Whether a trunk may lead to a switch that is not in the input."""
         layout = self._layout
         ends = [(cable.switch, cable.port) for cable in layout.cables.values()]

@@ -66,12 +66,7 @@ def apply_to_origin(
     # A scenario that was not imported needs no parsers.
     from .apply import apply_change, load_unchanged  # noqa: PLC0415
 
-    platform, tool = _PLATFORM.search(text), _TOOL.search(text)
-    options = SiteOptions(
-        platform=platform["name"] if platform else "",
-        network_tool=tool["name"] if tool else "",
-        profile=measured_profiles(variant),
-    )
+    options = _recorded_options(text, variant)
     try:
         site = load_unchanged(recorded, options)
     except HarnessError as error:
@@ -81,6 +76,34 @@ def apply_to_origin(
     guessed_policy, _ = guess_fencing(site.cluster, site.devices)
     site.options = replace(options, fencing=fencing or _chosen_policy(variant, guessed_policy))
     return [apply_change(change, site) for change in changes]
+
+
+def has_unknown_switch(variant: LoadedVariant) -> bool:
+    """Return whether a trunk in the original files may lead to a switch that a scenario lacks.
+
+    A scenario without original files describes its whole network. Return True if the files have changed.
+    """
+    text = _read_text(variant.file)
+    recorded = _recorded_inputs(text, variant.file)
+    if not recorded:
+        return False
+    from ..needs.cablings.search import Cablings  # noqa: PLC0415
+    from .apply import load_unchanged  # noqa: PLC0415
+
+    try:
+        site = load_unchanged(recorded, _recorded_options(text, variant))
+        return Cablings((site, site), None, (), ()).versions.states[0].switching.has_unknown_switch
+    except HarnessError:
+        return True
+
+
+def _recorded_options(text: str, variant: LoadedVariant) -> SiteOptions:
+    platform, tool = _PLATFORM.search(text), _TOOL.search(text)
+    return SiteOptions(
+        platform=platform["name"] if platform else "",
+        network_tool=tool["name"] if tool else "",
+        profile=measured_profiles(variant),
+    )
 
 
 def measured_profiles(variant: LoadedVariant) -> tuple[str, ...]:

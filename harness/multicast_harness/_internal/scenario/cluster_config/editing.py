@@ -142,8 +142,14 @@ def with_link(config: ClusterConfig, number: int, addresses: Sequence[str]) -> C
             editor.set(section, "name", node.name or node.address)
         links = tuple(sorted((*node.addresses, (number, address))))
         nodes.append(replace(node, address=links[0][1], links=links))
-    edited = for_version(read(editor.text, _FILE), config.major_version)
+    edited = _parse_like(editor.text, config)
     return replace(edited, nodes=tuple(nodes), quorum=config.quorum)  # The text does not resolve the names.
+
+
+def _parse_like(text: str, config: ClusterConfig) -> ClusterConfig:
+    """Parse a file with the defaults of the corosync that runs ``config``."""
+    parsed = for_version(read(text, _FILE), config.major_version)
+    return replace(parsed, default_token_s=config.default_token_s)
 
 
 def without_device(config: ClusterConfig) -> ClusterConfig:
@@ -152,7 +158,7 @@ def without_device(config: ClusterConfig) -> ClusterConfig:
     for path, section in editor.root.walk():
         if path == "quorum.device":
             editor.remove(section)
-    return replace(for_version(read(editor.text, _FILE), config.major_version), nodes=config.nodes)
+    return replace(_parse_like(editor.text, config), nodes=config.nodes)
 
 
 def _format(root: Section) -> str:

@@ -19,7 +19,7 @@ from .sections import parse
 
 CURRENT_VERSION = 3
 OLD_TOKEN_MS = 1000
-"""The default token timeout of corosync 1 and 2."""
+"""The default token timeout of corosync 1, 2 and 3.0."""
 _OLD_ENCRYPTION = ("aes256", "sha1")
 """The cipher and the hash that corosync 2 uses unless secauth is off."""
 _NO_ENCRYPTION = ("none", "none")
@@ -35,6 +35,11 @@ def implied_version(config: ClusterConfig) -> int | None:
     if config.rrp_mode or (config.transport is not Transport.KNET and is_for_corosync_2(settings)):
         return 2
     return None
+
+
+def has_old_default_token(release: str) -> bool:
+    """Return whether a release of corosync 3 precedes 3.1.0, which raised the default token timeout."""
+    return release.startswith("3.0.")
 
 
 def for_version(config: ClusterConfig, major_version: int) -> ClusterConfig:

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.assumed_delays import assumed_without_tree
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, USUAL_ROOT_TIMERS
+from multicast_harness._internal.site.port_trees import (
+    FORWARD_DELAY_S,
+    MIN_FORWARD_DELAY_S,
+    USUAL_ROOT_TIMERS,
+    depends_on_root,
+)
 from .failures import Inventory
 from .model import Failure, FailureKind
 from .returns import blocking_ports
@@ -17,6 +22,10 @@ from .site import AuditedNetwork
 _TIMELINE = "the timeline is ignored, so the network is audited in its initial state"
 _TRAFFIC = "other traffic is ignored"
 _CONGESTION = "other traffic is ignored, although it could use up a rate limit after a failure"
+_UNKNOWN_ROOT = (
+    "a root bridge outside the input may make ports block for up to 60 s; add the configurations of the "
+    "other switches, use edge ports, or set a longer updelay"
+)
 _WITHOUT_FAILOVER = frozenset(
     {FailureKind.NODE, FailureKind.QUORUM_DEVICE, FailureKind.QUERIER, FailureKind.ROUTER}
 )
@@ -53,7 +62,27 @@ def audit_assumptions(
             yield _assume(original, ("traffic",), AssumptionCode.TRAFFIC_IGNORED, _TRAFFIC)
     yield from _possibly_shared_cables(site, inventory)
     yield from assumed_without_tree(site.variant, inventory.switches)
-    if any(port.delay_s >= 2 * FORWARD_DELAY_S for port in blocking_ports(site, inventory)):
+
+
+def root_assumptions(
+    original: LoadedVariant,
+    site: AuditedNetwork,
+    inventory: Inventory,
+    max_pause_s: float,
+    has_unknown_switch: Callable[[LoadedVariant], bool],
+) -> Iterator[Assumption]:
+    """Yield the assumption about the root bridge's timers. It is decisive if a longer delay may do harm."""
+    # A shorter delay is that of edge detection, which does not depend on the root.
+    ports = blocking_ports(site, inventory)
+    delays_s = [port.delay_s for port in ports if port.delay_s >= 2 * MIN_FORWARD_DELAY_S]
+    if not delays_s:
+        return
+    timers_s = (*site.updelays_s, site.node_loss_s, max_pause_s)
+    is_decisive = any(depends_on_root(timer_s, timer_s, min(delays_s)) for timer_s in timers_s)
+    if is_decisive and has_unknown_switch(original):
+        assumption = _assume(original, ("network",), AssumptionCode.ROOT_TIMERS, _UNKNOWN_ROOT)
+        yield assumption.with_parameters(reversed_by="forward-delay")
+    elif max(delays_s) >= 2 * FORWARD_DELAY_S:
         yield _assume(original, ("network",), AssumptionCode.ROOT_TIMERS, USUAL_ROOT_TIMERS)
 
 

@@ -38,19 +38,21 @@ def audit(
     pairs: bool = False,
     batch: Batch | None = None,
     on_progress: OnProgress | None = None,
+    has_unknown_switch: Callable[[LoadedVariant], bool] = lambda _: False,
 ) -> AuditResult:
     """Predict the effect of every single failure on a scenario's cluster, and rank the harmful failures.
 
     ``cluster`` names the cluster if there are several, and ``fencing`` replaces its fencing policy. A
     delivery pause is harmful if it exceeds ``max_pause_s``, whose default allows for the pause that a node
     crash causes. If ``pairs`` is true, the failures that are harmless alone are also tried in pairs.
+    ``has_unknown_switch`` returns whether the real network may have a switch that the scenario lacks.
 
     After a KeyboardInterrupt, return the results so far. Raises AuditError or ScenarioError for unusable
     input, and HostError if a Dask cluster fails.
     """
     site = read_site(variant, cluster, fencing)
     limit_s = site.default_max_pause_s if max_pause_s is None else max_pause_s
-    return _Audit(variant, site, limit_s, batch or Batch(), on_progress).run(pairs=pairs)
+    return _Audit(variant, site, limit_s, batch or Batch(), on_progress, has_unknown_switch).run(pairs=pairs)
 
 
 @dataclass(slots=True)
@@ -74,6 +76,7 @@ class _Audit:
         max_pause_s: float,
         batch: Batch,
         on_progress: OnProgress | None,
+        has_unknown_switch: Callable[[LoadedVariant], bool],
     ) -> None:
         self._site = site
         self._max_pause_s = max_pause_s
@@ -85,6 +88,7 @@ class _Audit:
         self._common = [
             *relevant_assumptions(self._baseline),
             *coverage.audit_assumptions(original, site, self._inventory),
+            *coverage.root_assumptions(original, site, self._inventory, max_pause_s, has_unknown_switch),
         ]
         """The assumptions that apply to every trial."""
         self._occasional: set[Assumption] = set()

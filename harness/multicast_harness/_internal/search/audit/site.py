@@ -100,9 +100,14 @@ class AuditedNetwork(ResolvedScenario):
     @property
     def updelay_s(self) -> float:
         """The longest time for which a bond postpones the use of a recovered link."""
+        return max(self.updelays_s, default=0.0)
+
+    @property
+    def updelays_s(self) -> list[float]:
+        """The ``updelay`` of each bond."""
         bonds = [bond.written for bond in self.network.bonds]
         bonds += (aggregate.written for aggregate in self.network.aggregates)
-        return max((bond.updelay for bond in bonds), default=0.0)
+        return [bond.updelay for bond in bonds]
 
     @property
     def uses_multicast(self) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Address
@@ -16,6 +16,7 @@ from multicast_harness._internal.changes.needs.end_state.results import gateway_
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.changes.needs.switching import outer_tag
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import Card
@@ -26,9 +27,9 @@ from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from ..line_diff import SettingChange, Unverified
-from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway
+from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck
-from .gateway_moves import has_no_remaining_user
+from .renumbering import Renumbering
 
 Finding = Unverified | Assumption | ConnectivityLoss
 _NODE_LIST_KEYS = ("ring", "name", "nodeid", "{")
@@ -36,7 +37,7 @@ _ELSEWHERE = IPv4Address("192.0.2.1")
 _OUTGOING = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260))
 """Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
 _MOVED = "; this is assumed to be intended, because the cluster keeps all its needs"
-_FOLLOWED = "; all hosts of its VLAN use the new gateway, and nothing else is assumed to use the old address"
+_RENUMBERED = "; guests and devices outside the input are assumed to use the new addresses too"
 _IDLE = "; this is assumed to be intended, because the node did not use the card on this port"
 _REPAIRED = "; this is assumed to be intended, because it corrects a setting that broke a need"
 _ENABLED = (
@@ -48,13 +49,16 @@ _ENABLED = (
 class DeliberateMoves:
     """Turns findings into assumptions where the needs decide.
 
-    ``cluster_lines`` are the changes of corosync.conf.
+    ``sites`` holds OLD and NEW. ``cluster_lines`` are the changes of corosync.conf.
     """
 
-    def __init__(self, check: NeedsCheck, cluster_lines: Sequence[SettingChange]) -> None:
+    def __init__(
+        self, check: NeedsCheck, sites: tuple[Site, Site], cluster_lines: Sequence[SettingChange]
+    ) -> None:
         self._check, self._old, self._new = check, check.old, check.new
         self._cluster_lines = cluster_lines
         self._old_edges = EdgePorts(check.old)
+        self._renumbering = Renumbering(check, sites)
 
     def revise(self, findings: Sequence[Finding]) -> Iterator[Finding]:
         """Yield the findings, without those that the evaluation of the needs supersedes."""
@@ -68,8 +72,11 @@ class DeliberateMoves:
             if isinstance(finding, ConnectivityLoss):
                 yield self._revise_loss(finding)
                 continue
-            is_superseded = isinstance(finding, Unverified) and self._is_evaluated(finding, enabling_lines)
-            if not is_superseded:
+            if isinstance(finding, Unverified) and self._is_evaluated(finding, enabling_lines):
+                continue
+            if isinstance(finding, PossibleDrop) and self._check.comparison.are_met:
+                yield finding.as_possible_loss()
+            else:
                 yield finding
 
     def _revise_loss(self, loss: ConnectivityLoss) -> Finding:  # noqa: PLR0911  one return per intention
@@ -83,12 +90,16 @@ class DeliberateMoves:
         if self._check.comparison.are_met:
             if self._is_new_firewall(loss):
                 return code.assumption(file=file, reason=_ENABLED.format(loss.device))
-            if self._is_move(loss) or self._moves_cable(loss):
+            if self._moves_cable(loss):
                 return code.assumption(file=file, reason=loss.reason + _MOVED)
-            if self._renumbers_gateway(loss):
-                return code.assumption(file=file, reason=loss.reason + _FOLLOWED)
+            if self._is_move(loss):
+                servers = map(self._renumbering.abandoned_server, self._removed_ips(loss))
+                return _unless_used(loss, servers, code.assumption(file=file, reason=loss.reason + _MOVED))
             if self._corrects_address(loss) or self._corrects_tagging(loss):
                 return code.assumption(file=file, reason=loss.reason + _REPAIRED)
+            if renumbered := self._renumbered_ips(loss):
+                users = map(self._renumbering.remaining_user, renumbered)
+                return _unless_used(loss, users, code.assumption(file=file, reason=loss.reason + _RENUMBERED))
         return replace(loss, is_lost_redundancy=self._only_carries_links(loss))
 
     def _is_new_firewall(self, loss: ConnectivityLoss) -> bool:
@@ -102,6 +113,8 @@ class DeliberateMoves:
             return finding.file in self._new_files
         if isinstance(finding, MovedGateway):
             return finding.host_file in self._files_with_kept_gateways
+        if self._check.comparison.are_met and finding.file in self._renumbering.updated_files:
+            return True
         place = finding.file, finding.line
         is_repair = place in self._repair_lines or place in self._ttl_lines
         if is_repair and not finding.needs_input:
@@ -358,17 +371,39 @@ class DeliberateMoves:
                 return False
         return True
 
-    def _renumbers_gateway(self, loss: ConnectivityLoss) -> bool:
-        """Return whether all users of a lost gateway move to another address of the same switch."""
-        gateway = parse_address(loss.address)
-        if loss.device not in self._old.switches or not isinstance(gateway, IPv4Address):
+    def _removed_ips(self, loss: ConnectivityLoss) -> Iterator[Address]:
+        for host, address in self._affected(loss):
+            if not self._new.hosts[host.name].find(address.value.ip):
+                yield address.value.ip
+
+    def _renumbered_ips(self, loss: ConnectivityLoss) -> list[Address]:
+        """Return the addresses that a loss concerns, or nothing unless all have a working replacement."""
+        ip = parse_address(loss.address.partition("/")[0])
+        if ip is None:
+            affected = self._affected(loss)
+        elif loss.device in self._old.switches:
+            return [ip] if self._renumbers_switch(loss.device, ip) else []
+        else:
+            affected = [(host, own) for host, own in self._renumbering.neighbours(ip) if own.value.ip == ip]
+        if all(self._is_renumbered(host, address) for host, address in affected):
+            return [address.value.ip for _, address in affected]
+        return []
+
+    def _is_renumbered(self, host: Host, address: OwnAddress) -> bool:
+        successor = self._renumbering.successors.get(address.value.ip)
+        if successor is None:
             return False
-        followed = []
-        for host in self._old.hosts.values():
-            if host.name in self._new.hosts and any(route.gateway == gateway for route in host.routes):
-                addresses = [address for address in host.addresses if gateway in address.value.network]
-                followed += [self._keeps_gateway(host, address) for address in addresses]
-        return bool(followed) and all(followed) and has_no_remaining_user(gateway, self._old, self._new)
+        return self._works(subnet_need(successor)) and self._keeps_gateway(host, address)
+
+    def _renumbers_switch(self, switch: str, ip: Address) -> bool:
+        """Return whether a switch replaces an address, and the hosts replace their gateway or subnet too."""
+        if not self._renumbering.switch_follows_hosts(switch, ip):
+            return False
+        members = self._renumbering.neighbours(ip)
+        if all(self._is_renumbered(host, address) for host, address in members):
+            return True
+        users = [(host, own) for host, own in members if any(route.gateway == ip for route in host.routes)]
+        return bool(users) and all(self._keeps_gateway(host, address) for host, address in users)
 
     def _only_carries_links(self, loss: ConnectivityLoss) -> bool:
         """Return whether a loss affects only corosync links, without which all other needs are met."""
@@ -472,6 +507,12 @@ class DeliberateMoves:
             if new_domain.isdisjoint(edge.segments(self._new)):
                 return False
         return self._may_have_neighbour(host, address)
+
+
+def _unless_used(loss: ConnectivityLoss, users: Iterable[str], assumption: Assumption) -> Finding:
+    """Return the loss with the first remaining user of its addresses, or the assumption if there is none."""
+    user = next(filter(None, users), "")
+    return replace(loss, reason=f"{loss.reason}, and {user}") if user else assumption
 
 
 def _vlan_lines(switch: Switch, port_name: str) -> set[tuple[str, int]]:

@@ -32,7 +32,7 @@ def revise_with_needs(
     for pair in hosts:
         if pair.new.device.cluster:
             cluster_changes += pair.changes
-    revised = list(DeliberateMoves(needs, cluster_changes).revise(findings))
+    revised = list(DeliberateMoves(needs, sites, cluster_changes).revise(findings))
     revised += list(needs.uncertain_needs(revised))
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()

@@ -128,7 +128,7 @@ def _relocated(finding: Finding, culprits: Sequence[Culprit]) -> Finding:
         return replace(finding, responsible=tuple(culprits))
     first = culprits[0]
     if isinstance(finding, Unverified):
-        return unverified_change(first, finding.reason)
+        finding = replace(finding, change=first.change.replace("changed", "moved"))
     return replace(finding, file=first.file, line=first.line, text=first.text)
 
 

@@ -27,6 +27,7 @@ from multicast_harness._internal.ingest.configs.linux.proxmox.files import (
 from multicast_harness._internal.ingest.configs.linux.proxmox.firewall import (
     USES_NFTABLES,
     compile_firewall,
+    compile_nftables_guest,
     is_enabled,
     uncompiled_settings,
 )
@@ -78,7 +79,12 @@ class _Firewall(CompiledFirewall):
     """One version of the firewall of a node, guest or VNet. ``own_file`` is None if it has no files."""
 
     def __init__(
-        self, cluster: FirewallFile | None, own_file: FirewallFile | None, *, is_on_by_default: bool
+        self,
+        cluster: FirewallFile | None,
+        own_file: FirewallFile | None,
+        *,
+        is_on_by_default: bool,
+        is_nftables_guest: bool,
     ) -> None:
         super().__init__()
         self.lines = {}
@@ -87,7 +93,8 @@ class _Firewall(CompiledFirewall):
                 self.lines.update(dict.fromkeys(file.lines))
         self.is_enabled = own_file is not None and is_enabled(cluster, own_file, by_default=is_on_by_default)
         if own_file is not None and self.is_enabled:
-            self.rules = {version: compile_firewall(cluster, own_file, version) for version in TOOLS}
+            compile_rules = compile_nftables_guest if is_nftables_guest else compile_firewall
+            self.rules = {version: compile_rules(cluster, own_file, version) for version in TOOLS}
             self.settings = uncompiled_settings(cluster, own_file)
 
     @cached_property
@@ -142,13 +149,17 @@ class _FirewallVersion:
         cluster_file = self.parse(cluster, Scope.CLUSTER, _MISSING)
         return parse_firewall_file(member.name, member.lines(), scope, cluster_file)
 
-    def _firewall(self, subject: _Subject, *, is_on_by_default: bool = True) -> _Firewall:
+    def _firewall(
+        self, subject: _Subject, *, is_on_by_default: bool = True, is_nftables_guest: bool = False
+    ) -> _Firewall:
         """Compile a firewall. A node without a host.fw still has the rules of cluster.fw."""
         cluster = self.cluster_file(subject)
         own_file = self.own_file(subject)
         if own_file is None and cluster is not None and subject.scope is Scope.HOST:
             own_file = FirewallFile(Scope.HOST)
-        return _Firewall(cluster, own_file, is_on_by_default=is_on_by_default)
+        return _Firewall(
+            cluster, own_file, is_on_by_default=is_on_by_default, is_nftables_guest=is_nftables_guest
+        )
 
 
 def proxmox_firewall_findings(old: Site, new: Site) -> list[Finding]:
@@ -265,16 +276,20 @@ class _FirewallComparison:
         files = (self._before.own_file(subject), self._after.own_file(subject))
         has_enable_option = any("enable" in file.options for file in files if file is not None)
         is_fragment = self._is_guessed(subject) and not has_enable_option
-        old = self._before.firewall(subject, is_on_by_default=is_fragment)
-        new = self._after.firewall(subject, is_on_by_default=is_fragment)
         yield from self._file_findings(subject)
-        yield from changed_rules(PurePath(subject.own_file).stem, old, new, nodes=None, is_simulated=False)
-        # A guest can migrate to any node.
+        # A guest can migrate to any node, so its rules must work with each daemon.
         host_files = [self._after.parse(key, Scope.HOST, subject.cluster) for key in self._keys(_HOST)]
+        variants = [False]
         if any(map(_selects_nftables, host_files)):
-            yield AssumptionCode.UNCOMPARED_TOOL.assumption(
-                file=self._files[subject.own_file].member.name,
-                reason="proxmox-firewall is assumed to filter this guest as pve-firewall does",
+            name = self._files[subject.own_file].member.name
+            yield AssumptionCode.FIREWALL_INPUT.assumption(file=name, reason=USES_NFTABLES)
+            if subject.scope is Scope.GUEST:
+                variants.append(True)
+        for is_nftables in variants:
+            old = self._before.firewall(subject, is_on_by_default=is_fragment, is_nftables_guest=is_nftables)
+            new = self._after.firewall(subject, is_on_by_default=is_fragment, is_nftables_guest=is_nftables)
+            yield from changed_rules(
+                PurePath(subject.own_file).stem, old, new, nodes=None, is_simulated=False
             )
 
     def _is_guessed(self, subject: _Subject) -> bool:

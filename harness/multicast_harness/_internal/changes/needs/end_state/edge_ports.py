@@ -6,11 +6,18 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from multicast_harness._internal.site.descriptions import is_upstream, may_describe_other_device
+from multicast_harness._internal.site.descriptions import (
+    SPARE,
+    is_storage_server,
+    is_upstream,
+    may_describe_other_device,
+)
 from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.port_index import carried_vlans
 from ..state import SiteState
 from ..switching import ActivePort
+
+_NEARLY_ALL_VLANS = 4000
 
 
 class EdgePort(NamedTuple):
@@ -49,8 +56,26 @@ class EdgePorts:
         """Select the ports that this state describes as leading to a router or to the rest of the network."""
         return [edge for edge in edges if self._is_upstream(edge.port)]
 
+    def to_storage(self, edges: Sequence[EdgePort]) -> list[EdgePort]:
+        """Select the ports that this state describes as leading to a storage server."""
+        return [edge for edge in edges if any(map(is_storage_server, self._descriptions(edge.port)))]
+
+    def indicates_device(self, edge: EdgePort) -> bool:
+        """Return False for a spare port, and for an uplink or undescribed trunk that tags every VLAN."""
+        descriptions = self._descriptions(edge.port)
+        if all(map(SPARE.match, descriptions)):
+            return False
+        switch, name = edge.port.members[0]
+        carries_all = len(carried_vlans(self._state.switches[switch].group(name))) >= _NEARLY_ALL_VLANS
+        if edge.tag is None or not carries_all or self.to_storage([edge]):
+            return True
+        return any(map(str.strip, descriptions)) and not self._is_upstream(edge.port)
+
     def _is_upstream(self, port: ActivePort) -> bool:
-        return any(is_upstream(self._description(switch, name)) for switch, name in port.members)
+        return any(map(is_upstream, self._descriptions(port)))
+
+    def _descriptions(self, port: ActivePort) -> list[str]:
+        return [self._description(switch, name) for switch, name in port.members]
 
     def _description(self, switch_name: str, port: str) -> str:
         switch = self._state.switches.get(switch_name)

@@ -76,15 +76,15 @@ class Gateways:
         usable = _gateway_interfaces(old_host)
         return next((gateway for gateway in _default_gateways(old_host) if gateway in usable), None)
 
-    def why_lease_is_uncertain(self, host: Host, interface: str) -> str:
+    def why_lease_is_uncertain(self, host: Host, interface: str, old_name: str) -> str:
         """Return why an interface may lose its DHCP server, which is located like a gateway, if it may."""
         entry = self._current.tracer.entrance(host, interface)
         old_host = self._old.state.hosts.get(host.name)
-        if old_host is None or interface not in old_host.exits:
+        if old_host is None or old_name not in old_host.exits:
             switching = self._current.state.switching
             has_port = any(switching.carriers(host.name, path.uplink) for path in host.exits[interface])
             return entry.failure.reason if has_port else ""
-        old_domain = self._old.state.switching.domain(self._old.tracer.entrance(old_host, interface).segments)
+        old_domain = self._old.state.switching.domain(self._old.tracer.entrance(old_host, old_name).segments)
         if not old_domain:
             return ""
         if not entry.segments:

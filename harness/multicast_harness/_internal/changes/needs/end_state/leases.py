@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import fields, replace
 from functools import cached_property
-from ipaddress import IPv4Interface
+from ipaddress import IPv4Interface, IPv6Network
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
@@ -17,6 +17,8 @@ from .gateways import Gateways
 from .subnets import configured_nodes, is_internal
 
 _UNSPECIFIED = IPv4Interface("0.0.0.0/32")
+_GLOBAL_UNICAST, _DEFAULT_ROUTE = IPv6Network("2000::/3"), IPv6Network("::/0")
+_SLAAC_PREFIX_LENGTH = 64
 
 
 class _DhcpClient(Host):
@@ -40,13 +42,44 @@ def lease_limits(old: SiteState, new: SiteState) -> Iterator[tuple[AssumptionCod
             is_new = host.name not in old.hosts or name not in _dhcp_interfaces(old.hosts[host.name])
             entry = after.tracer.entrance(host, name)
             has_unknown_port = (entry.is_guess or not entry.segments) and not is_internal(host, name)
-            if problem := gateways.why_lease_is_uncertain(host, name):
+            if problem := gateways.why_lease_is_uncertain(host, name, name):
                 is_unused = _has_only_default_lease(host, name)
                 code = AssumptionCode.NETWORK_PLACEMENT if is_unused else AssumptionCode.DHCP_SERVER
                 yield code, f"{host.name} may get another dynamic address or none: {problem}"
             elif is_new or (has_unknown_port and old_ports != new_ports):
                 reason = f"{name} of {host.name} is assumed to reach the source of its dynamic address"
                 yield AssumptionCode.NETWORK_PLACEMENT, reason
+
+
+def default_slaac_limits(old: Assessment, new: Assessment) -> Iterator[tuple[AssumptionCode, str]]:
+    """Like ``lease_limits``, but for the static interfaces, which accept router advertisements by default."""
+    gateways = Gateways(old, new)
+    for host in configured_nodes(new.state):
+        old_host = old.state.hosts.get(host.name)
+        if old_host is None or any(route.destination == _DEFAULT_ROUTE for route in host.routes):
+            continue
+        for address in old_host.addresses:
+            kept = host.find(address.value.ip)
+            name = kept.interface if kept else address.interface
+            if name not in host.exits or not _may_use_advertisements(old, old_host, address):
+                continue
+            if problem := gateways.why_lease_is_uncertain(host, name, address.interface):
+                reason = f"{host.name} may lose the IPv6 router that its kernel uses by default: {problem}"
+                yield AssumptionCode.DHCP_SERVER, reason
+
+
+def _may_use_advertisements(assessment: Assessment, host: Host, address: OwnAddress) -> bool:
+    """Return whether an address is a global IPv6 address, or a switch has a prefix for SLAAC in its VLAN."""
+    if address.value.ip in _GLOBAL_UNICAST:
+        return True
+    switching = assessment.state.switching
+    for interface in switching.vlan_interfaces:
+        prefix = interface.address.network
+        if prefix.prefixlen == _SLAAC_PREFIX_LENGTH and not prefix.is_link_local:
+            segments = assessment.tracer.entrance(host, address.interface).segments
+            if interface.segment in switching.domain(segments):
+                return True
+    return False
 
 
 def _with_requests(state: SiteState) -> Assessment:

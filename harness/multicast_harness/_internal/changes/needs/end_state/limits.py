@@ -9,11 +9,7 @@ from multicast_harness._internal.scenario.cluster_config.old_versions import CUR
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.host_settings.defaults import resolve_bond
 from multicast_harness._internal.site.host_settings.tool_doubts import may_be_ignored, uncompared_options
-from multicast_harness._internal.site.port_trees import (
-    FORWARD_DELAY_S,
-    MAX_FORWARD_DELAY_S,
-    USUAL_ROOT_TIMERS,
-)
+from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS, depends_on_root
 from multicast_harness._internal.text import join_names
 from ..assessment import Assessment
 from ..delivery import Health
@@ -21,7 +17,7 @@ from ..state import SiteState
 from ..switching import AccessList
 from .gateways import Gateways, PacketSize
 from .host_behaviour import tool_assumptions
-from .leases import lease_limits
+from .leases import default_slaac_limits, lease_limits
 from .subnets import Subnets, configured_hosts, configured_nodes
 
 _Limit = tuple[AssumptionCode, str]
@@ -34,6 +30,7 @@ def limit_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator
         *_guessed_gateways(gateways),
         *_gateway_mtus(Gateways(old, old), gateways),
         *lease_limits(old.state, new.state),
+        *default_slaac_limits(old, new),
         *_lone_addresses(Subnets(old, new)),
         *_filters(old.state, new.state),
     )
@@ -47,17 +44,13 @@ def limit_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator
 
 
 def root_timers_assumption(states: Sequence[SiteState], source: str, *, regains_carrier: bool) -> Assumption:
-    """Return the assumption for a port that blocks for a time which an unknown root bridge sets.
-
-    It is decisive only if a timer outlasts the usual delay, but not the longest. With shorter timers, the
-    usual delay already interrupts everything that depends on the port.
-    """
+    """Return the assumption for a port that blocks for a time which an unknown root bridge sets."""
     assumption = AssumptionCode.ROOT_TIMERS.assumption(file=source, reason=USUAL_ROOT_TIMERS)
     timers_s = [(state.config.token_s, state.config.token_s + state.config.consensus_s) for state in states]
     if regains_carrier:
         timers_s += [(delay_s, delay_s) for state in states for delay_s in _updelays_s(state)]
     for shortest_s, longest_s in timers_s:
-        if longest_s >= 2 * FORWARD_DELAY_S and shortest_s < 2 * MAX_FORWARD_DELAY_S:
+        if depends_on_root(shortest_s, longest_s):
             return assumption.with_parameters(reversed_by="forward-delay")
     return assumption
 

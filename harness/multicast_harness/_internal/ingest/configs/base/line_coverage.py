@@ -17,7 +17,6 @@ from .line_rules import Impact
 
 _MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
 """Matches the configuration keywords of IGMP settings and traffic filters."""
-_IPV4_ADDRESS = re.compile(r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)")
 SECOND_CONFIGURATION = "a second configuration starts here; put it in a separate file"
 """The message shown where parsing stops because a second configuration starts in the same file.
 
@@ -148,10 +147,6 @@ class LineCoverage:
     def clear_clauses(self, line: Line) -> None:
         """Discard the settings that were recorded for a line."""
         self._clauses.pop(line.number, None)
-
-    def ipv4_addresses(self) -> set[str]:
-        """Return the IPv4 addresses in all lines, including the lines that were not understood."""
-        return {address for line in self.lines for address in _IPV4_ADDRESS.findall(line.text)}
 
     def clauses(self, line: Line) -> tuple[Clause, ...]:
         """Return the settings that were recorded for a line."""

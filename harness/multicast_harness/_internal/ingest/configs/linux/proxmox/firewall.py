@@ -96,6 +96,13 @@ def compile_firewall(
     return list(compiler(cluster, own, version, node).rules())
 
 
+def compile_nftables_guest(
+    cluster: FirewallFile | None, own: FirewallFile, version: int
+) -> list[CompiledRule]:
+    """Like ``compile_firewall``, but for a guest on a node that uses proxmox-firewall."""
+    return list(_NftablesGuestCompiler(cluster, own, version).rules())
+
+
 def _with_local_network(cluster: FirewallFile, subnet: Network | None) -> FirewallFile:
     """Define the alias local_network if it is missing, and add it to the IP set "management"."""
     source = SourceLine("", 0, _LOCAL_NETWORK.name)
@@ -184,15 +191,16 @@ class _Compiler:
         if "blacklist" in self._cluster.ipsets:
             for match in self._addresses(Reference("dc", "blacklist", is_set=True), "s", self._cluster):
                 yield CompiledRule("in", (match,), False, (*match.origins, *self._switches))
-        for direction, ports in (
-            ("in", _DHCP_PORTS[self._version]),
-            ("out", _DHCP_PORTS[self._version][::-1]),
-        ):
+        for direction, match in self._dhcp_matches():
             if is_node:
                 yield CompiledRule(direction, (Match("-p igmp"),), True)
             elif self._own.option("dhcp") != "0":
-                match = Match(f"-p udp --sport {ports[0]} --dport {ports[1]}")
                 yield CompiledRule(direction, (match,), True, is_restricted=True)
+
+    def _dhcp_matches(self) -> Iterator[tuple[str, Match]]:
+        server, client = _DHCP_PORTS[self._version]
+        yield "in", Match(f"-p udp --sport {server} --dport {client}")
+        yield "out", Match(f"-p udp --sport {client} --dport {server}")
 
     def _cluster_rules(self) -> Iterator[CompiledRule]:
         """Yield the default rules for management and corosync."""
@@ -317,6 +325,25 @@ class _NftablesCompiler(_Compiler):
             if self._version == 6:
                 for kind in discovery_kinds:
                     yield CompiledRule(direction, (icmp_match(6, kind),), allows_discovery, self._switches)
+
+
+class _NftablesGuestCompiler(_Compiler):
+    """Compiles a guest's firewall in the order of src/firewall.rs in proxmox-firewall.
+
+    There is no blacklist. ICMP errors always pass, and the option ``dhcp`` decides before the user's rules.
+    """
+
+    def _first_rules(self, *, is_node: bool) -> Iterator[CompiledRule]:
+        assert not is_node
+        for direction, match in self._dhcp_matches():
+            for kind in _NFTABLES_ICMP_ERRORS[self._version]:
+                yield CompiledRule(direction, (icmp_match(self._version, kind),), True)
+            if self._own.option("dhcp") == "0":
+                yield CompiledRule(
+                    direction, (match,), False, (self._own.options["dhcp"][1], *self._switches)
+                )
+            else:
+                yield CompiledRule(direction, (match,), True)
 
 
 def _contains(outer: Network, inner: Network) -> bool:

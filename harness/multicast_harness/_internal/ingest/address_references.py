@@ -1,0 +1,55 @@
+"""Find the IPv4 addresses in the files of a site, including the files whose format is not recognised."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from ipaddress import IPv4Address
+from typing import NamedTuple
+
+from .bundles import Inputs, Member, MemberKind
+from .service_inputs import read_text
+
+_ADDRESS = re.compile(r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)")
+_COMMENT = re.compile(r"^\s*(?:!|description |remark ).*|(?:^|\s)#.*")
+_SERVICE_FILES = frozenset({"storage.cfg", "datacenter.cfg", "fstab", "exports"})
+
+
+class AddressReference(NamedTuple):
+    """An address, and the file and line that contain it."""
+
+    address: IPv4Address
+    member: Member
+    line: int
+
+
+def is_service_file(member: Member) -> bool:
+    """Return whether a file selects the servers, clients or network for storage or migration."""
+    return posixpath.basename(member.path or member.name) in _SERVICE_FILES
+
+
+def setting_files(inputs: Inputs) -> Iterator[Member]:
+    """Yield the files that may contain settings. Logs and command output describe the past."""
+    for member in (*inputs.members, *inputs.unparsed):
+        if member.kind in {MemberKind.CONFIGURATION, MemberKind.OTHER} or is_service_file(member):
+            yield member
+
+
+def address_references(inputs: Inputs) -> list[AddressReference]:
+    """Return the addresses outside comments and descriptions."""
+    references = []
+    for member in setting_files(inputs):
+        for number, line in enumerate(read_text(member).split("\n"), 1):
+            for text in _ADDRESS.findall(_COMMENT.sub("", line)):
+                with suppress(ValueError):
+                    references.append(AddressReference(IPv4Address(text), member, number))
+    return references
+
+
+def only_replaces_addresses(old: Member, new: Member, replacements: Mapping[str, str]) -> bool:
+    """Return whether two versions of a file differ, and only by the given replacements."""
+    before, after = read_text(old), read_text(new)
+    expected = _ADDRESS.sub(lambda match: replacements.get(match[0], match[0]), before)
+    return before != after and after == expected
