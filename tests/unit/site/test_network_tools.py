@@ -76,6 +76,23 @@ def test_miimon_with_an_ignored_arp_monitor_is_a_doubt_with_ifupdown2():
     assert [doubt.code for doubt in tool_doubts(device)] == [AssumptionCode.ARP_MONITOR]
 
 
+NETDEV = "[NetDev]\nName=bond0\nKind=bond\n[Bond]\nARPValidate=none\nMode="
+KEYFILE = "[connection]\nid=bond0\ntype=bond\ninterface-name=bond0\n[bond]\nmode=active-backup\nmiimon=100\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "settings"),
+    [
+        (NETDEV + "802.3ad\n", ["arp_validate"]),
+        (NETDEV + "active-backup\n", []),
+        (KEYFILE + "peer_notif_delay=250\n", ["peer_notif_delay"]),
+        (KEYFILE + "peer_notif_delay=200\n", []),
+    ],
+)
+def test_option_with_which_a_daemon_creates_no_bond_is_a_doubt(text, settings):
+    assert [doubt.setting for doubt in tool_doubts(read(text).device)] == settings
+
+
 def test_option_with_two_values_is_a_doubt():
     device = read(BOND.format(1) + " bond-miimon 0\n bond-miimon 100\n").device
     assert [doubt.setting for doubt in tool_doubts(device)] == ["bond-miimon"]

@@ -141,6 +141,16 @@ def test_accepted_firewall_restriction_must_keep_the_needs(rule, status):
     assert check_change("old", "new", accept_loss=["firewall"]).status == status
 
 
+def test_accepted_firewall_loss_does_not_accept_an_uncertain_drop_of_a_need():
+    path = "pve1/etc/nftables.conf"
+    check(
+        [write(path, RULES)],
+        [sub(path, "meta l4proto", "tcp dport 22 limit rate over 1/second drop\nmeta l4proto")],
+    )
+
+    assert check_change("old", "new", accept_loss=["firewall"]).status != "passed"
+
+
 def test_gateway_that_remains_a_name_server_is_lost():
     edits = [*MOVE_GATEWAY, append(FIRST, "\tdns-nameservers 10.51.10.1\n")]
     assert check([*NO_BRIDGES, NO_PRINTER], edits).status == "failed"

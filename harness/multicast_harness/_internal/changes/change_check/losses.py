@@ -58,7 +58,7 @@ class PossibleLoss(Unverified):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PossibleDrop(Unverified):
-    """A line with which the firewall of ``host`` may drop more packets."""
+    """A line with which the firewall of ``host`` drops more packets, unless a default rule accepts them."""
 
     host: str
 

@@ -75,6 +75,10 @@ class Option:
     """The tools that apply the option in only some of its modes."""
     strict_tools: tuple[Tool, ...] = ()
     """The tools that may leave the bond incomplete if the mode or a missing option prevents any effect."""
+    sends_default: tuple[Tool, ...] = ()
+    """The tools that pass even an explicit default to the kernel in a mode that rejects the option."""
+    needs_multiple: tuple[Tool, ...] = ()
+    """The tools that reject a delay which is not a multiple of ``miimon``. The kernel rounds it down."""
     uncompared: tuple[Tool, ...] = ()
     """The tools that have the option only in later releases than the compared one."""
     unsupported_values: Mapping[Tool, tuple[str, ...]] = field(default_factory=dict)
@@ -150,6 +154,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         "none",
         networkd="ARPValidate",
         netplan="arp-validate",
+        sends_default=(Tool.NETWORKD,),
         unsupported_values={Tool.NETWORKD: ("filter", "filter_active", "filter_backup")},
         choices=("none", "active", "backup", "all", "filter", "filter_active", "filter_backup"),
         modes=ARP_MODES,
@@ -275,6 +280,7 @@ BOND_OPTIONS: Mapping[str, Option] = {
         _MILLISECONDS,
         "0",
         networkd="PeerNotifyDelaySec",
+        needs_multiple=(Tool.NETWORK_MANAGER,),
         modes=_STANDBY_MODES,
         requires="miimon",
         ignored_by=ANY_IFUPDOWN,

@@ -143,7 +143,10 @@ def _bond_doubts(bond: Port, tools: tuple[Tool, ...]) -> Iterator[ToolDoubt]:
         results = {tool: effective[tool].get(key, row.default or "empty") for tool in tools}
         yield from _disagreement(bond.name, key, results)
         for tool in tools:
-            if str(value) != row.default and (problem := _problem(tool, key, value, effective[tool])):
+            is_rejected = tool in row.sends_default and bond_mode(bond) not in row.modes
+            if (is_rejected or str(value) != row.default) and (
+                problem := _problem(tool, key, value, effective[tool])
+            ):
                 yield ToolDoubt(bond.name, key, f"{format_tools(tools)} {problem}")
                 break
 
@@ -157,6 +160,8 @@ def _problem(tool: Tool, key: str, value: Value, effective: Settings) -> str:
     lacks_target = key == "arp_interval" and "arp_ip_target" not in effective
     if tool in row.strict_tools and (key not in effective or lacks_target):
         return f"may not set up the bond correctly, because {key} does not suit its mode or link monitor"
+    if tool in row.needs_multiple and effective.get(key, value) != value:
+        return f"rejects the bond, because {key} is not a multiple of miimon"
     return ""
 
 

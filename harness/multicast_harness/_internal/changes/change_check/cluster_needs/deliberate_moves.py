@@ -68,13 +68,15 @@ class DeliberateMoves:
             if isinstance(finding, ConnectivityLoss) and self._is_new_firewall(finding):
                 enabling_lines.update((line.file, line.line) for line in finding.responsible)
 
+        comparison = self._check.comparison
+        are_needs_proven = comparison.are_met and all(change.is_certain for change in comparison.changes)
         for finding in findings:
             if isinstance(finding, ConnectivityLoss):
                 yield self._revise_loss(finding)
                 continue
             if isinstance(finding, Unverified) and self._is_evaluated(finding, enabling_lines):
                 continue
-            if isinstance(finding, PossibleDrop) and self._check.comparison.are_met:
+            if isinstance(finding, PossibleDrop) and are_needs_proven:
                 yield finding.as_possible_loss()
             else:
                 yield finding

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import asdict, replace
 
 from multicast_harness._internal.ingest.configs.linux.compiled_rules import (
     FILTER_TABLE,
@@ -14,7 +14,7 @@ from multicast_harness._internal.ingest.configs.linux.proxmox.files import Sourc
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from ..blame import Culprit
 from ..line_diff import Unverified
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, PossibleDrop
 from .firewall_lines import firewall_findings
 from .proxmox_inputs import Finding, culprit_at, unverified_at
 
@@ -66,8 +66,18 @@ def changed_rules(
         for finding in firewall_findings([before], [after], nodes, is_simulated=is_simulated):
             source_lines = _source_lines(finding, ip_version, old, new)
             culprits = reported.add_new(finding, source_lines)
-            if culprits:
-                yield _relocated(finding, culprits)
+            if not culprits:
+                continue
+            relocated = _relocated(finding, culprits)
+            if isinstance(relocated, Unverified) and nodes and _has_only_unknown_defaults(new, ip_version):
+                relocated = PossibleDrop(**asdict(relocated), host=name)
+            yield relocated
+
+
+def _has_only_unknown_defaults(firewall: CompiledFirewall, version: int) -> bool:
+    """Return whether the only unknown matches are the addresses in the default rules of Proxmox VE."""
+    rules = firewall.rules[version]
+    return all(rule.is_known for rule in rules) and any(rule.is_restricted for rule in rules)
 
 
 class _ReportedLines:
@@ -128,7 +138,7 @@ def _relocated(finding: Finding, culprits: Sequence[Culprit]) -> Finding:
         return replace(finding, responsible=tuple(culprits))
     first = culprits[0]
     if isinstance(finding, Unverified):
-        finding = replace(finding, change=first.change.replace("changed", "moved"))
+        return unverified_change(first, finding.reason)
     return replace(finding, file=first.file, line=first.line, text=first.text)
 
 

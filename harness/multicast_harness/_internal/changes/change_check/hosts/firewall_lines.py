@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from functools import cached_property
 from ipaddress import ip_address
 from pathlib import PurePath
@@ -41,7 +41,7 @@ from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Table
 from ..blame import Culprit
 from ..line_diff import CLUSTER_ONLY, Unverified
-from ..losses import ConnectivityLoss, PossibleDrop
+from ..losses import ConnectivityLoss
 from ..switches.service_ports import CLIENT_PORTS, CLUSTER_TCP_PORTS, CLUSTER_UDP_PORTS
 from .corosync_ports import non_member_traffic
 
@@ -183,19 +183,14 @@ def firewall_findings(
             yield _exempted(place, traffic.exemption.text)
         elif traffic.is_ordinary:
             culprits_by_example.setdefault(traffic.example, []).append(_culprit(place))
-        elif traffic.is_modified:
-            yield replace(place, reason=traffic.reason)
         else:
-            yield PossibleDrop(**asdict(replace(place, reason=traffic.reason)), host=_host_name(new or old))
+            yield replace(place, reason=traffic.reason)
 
     for example, culprits in culprits_by_example.items():
-        host = _host_name(new or old)
+        first_listing = new[0] if new else old[0]
+        host = first_listing.host or PurePath(first_listing.source).name
         reason = f"the firewall of {host} no longer accepts {example}"
         yield ConnectivityLoss(device=host, port="firewall", reason=reason, responsible=tuple(culprits))
-
-
-def _host_name(listings: Sequence[HostRules]) -> str:
-    return listings[0].host or PurePath(listings[0].source).name
 
 
 def _harmful_lines(

@@ -54,7 +54,7 @@ def parse_bond_setting(settings: Settings, name: str, value: str) -> bool:
     if parsed is None:
         return False
     settings[name] = parsed
-    if name not in _ALWAYS_STORED and is_default(name, parsed):
+    if name not in _ALWAYS_STORED and not row.sends_default and is_default(name, parsed):
         del settings[name]
     return True
 
