@@ -6,6 +6,7 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import LineSt
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.host_settings.defaults import is_default, resolve_settings
+from multicast_harness._internal.site.host_settings.reloads import kept_mtus, kept_options
 from multicast_harness._internal.site.host_settings.tool_doubts import tool_doubts
 from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
 
@@ -91,6 +92,13 @@ KEYFILE = "[connection]\nid=bond0\ntype=bond\ninterface-name=bond0\n[bond]\nmode
 )
 def test_option_with_which_a_daemon_creates_no_bond_is_a_doubt(text, settings):
     assert [doubt.setting for doubt in tool_doubts(read(text).device)] == settings
+
+
+@pytest.mark.parametrize(("mtu", "kept"), [(1500, []), (9000, ["br0"])])
+def test_removed_bridge_mtu_is_kept_only_if_its_value_changes(mtu, kept):
+    old, new = (read(text, network_tool="ifupdown").device for text in (f"{BRIDGE} mtu {mtu}\n", BRIDGE))
+    assert list(kept_mtus(FrameTracer(old), FrameTracer(new))) == kept
+    assert not list(kept_options(old, new))
 
 
 def test_option_with_two_values_is_a_doubt():

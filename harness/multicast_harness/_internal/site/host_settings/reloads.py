@@ -46,7 +46,8 @@ def kept_options(old: Device, new: Device) -> Iterator[tuple[str, str]]:
 
 
 def _is_removed(key: str, old: Port | Bridge, new: Port | Bridge) -> bool:
-    return key in old.settings and key not in new.settings
+    # ``kept_mtus`` decides on the MTU, which depends on the tool and on the lower devices.
+    return key != "mtu" and key in old.settings and key not in new.settings
 
 
 def _removed_bridge_options(old: Bridge, new: Bridge) -> Iterator[str]:

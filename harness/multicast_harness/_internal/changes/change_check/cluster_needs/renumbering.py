@@ -165,7 +165,7 @@ class Renumbering:
                     replacements[str(subnet.network_address)] = str(successor.value.network.network_address)
         old, new = self._sites
         old_files = {file_key(old, member.name): member for member in setting_files(old.inputs)}
-        names = set()
+        names: set[str] = set()
         for member in setting_files(new.inputs):
             earlier = old_files.get(file_key(new, member.name))
             if earlier is None or not self._may_follow(member):
