@@ -49,18 +49,19 @@ def before_end(text):
 
 
 def test_gateway_may_move_with_all_of_its_users():
-    assert check([NO_PRINTER], MOVE_GATEWAY).status == "passed"
+    assert check([*NO_BRIDGES, NO_PRINTER], MOVE_GATEWAY).status == "passed"
 
 
 @pytest.mark.parametrize(
     "preparation",
     [
         NO_BRIDGES,
-        [NO_PRINTER, write("pve1/etc/pve/lxc/100.conf", "net0: name=eth0,gw=10.51.10.1\n")],
+        [NO_PRINTER],
+        [*NO_BRIDGES, NO_PRINTER, write("pve1/etc/pve/lxc/100.conf", "net0: name=eth0,gw=10.51.10.1\n")],
         [*NO_BRIDGES, sub("cat1.cfg", "printer", "pve1 ipmi")],
         [*NO_BRIDGES, NO_PRINTER, before_end("interface Vxlan1\n vxlan vlan 10 vni 10010")],
     ],
-    ids=["printer", "guests", "management controller", "overlay"],
+    ids=["printer", "guests", "known guest", "management controller", "overlay"],
 )
 def test_gateway_with_possible_other_users_is_lost(preparation):
     assert [loss.selector for loss in check(preparation, MOVE_GATEWAY).losses] == ["cat1:Vlan10"]
@@ -87,7 +88,8 @@ CEPH = write("ceph.conf", "[global]\npublic_network = 10.51.10.0/24\ncluster_net
 RENUMBERINGS = {
     "nodes only": ([trunk("uplink")], [], "passed"),
     "new VLAN": ([], [sub(INTERFACES, r"vmbr0\.60", "vmbr0.45"), sub("cat1.cfg", ",60,", ",45,")], "passed"),
-    "switch follows": ([ROUTED_STORAGE], [renumber("cat1.cfg")], "passed"),
+    "switch follows": ([*NO_BRIDGES, ROUTED_STORAGE], [renumber("cat1.cfg")], "passed"),
+    "switch may leave guests": ([ROUTED_STORAGE], [renumber("cat1.cfg")], "failed"),
     "server follows": ([*NAS, MOUNT], [renumber(NAS_INTERFACES), renumber(STORAGE_CFG)], "passed"),
     "name follows": ([STORAGE_NAME], [renumber("pve*/etc/hosts")], "passed"),
     "Ceph follows": ([CEPH], [renumber("ceph.conf")], "passed"),
@@ -114,7 +116,12 @@ RENUMBERINGS = {
 
 @pytest.mark.parametrize(("preparation", "edits", "status"), RENUMBERINGS.values(), ids=RENUMBERINGS)
 def test_subnet_may_be_renumbered_only_with_all_of_its_users(preparation, edits, status):
-    assert check(preparation, [renumber(INTERFACES), *edits]).status == status
+    local_storage = write(STORAGE_CFG, "dir: local\n\tpath /var/lib/vz\n")
+    assert check([local_storage, *preparation], [renumber(INTERFACES), *edits]).status == status
+
+
+def test_renumbering_without_storage_settings_may_lose_a_server_behind_the_uplink():
+    assert check([trunk("uplink")], [renumber(INTERFACES)]).status == "failed"
 
 
 def test_server_that_changes_its_address_alone_is_lost():

@@ -108,7 +108,10 @@ class Renumbering:
         """Describe a setting or a device that may still use a removed address or its subnet, if any."""
         if references := self._outdated_references(ip):
             return _describe(references[0])
-        return next(_unknown_devices(self._old, self._segments(ip)), "")
+        _, new = self._sites
+        # The storage settings show which servers the nodes use, but no file lists the users of a gateway.
+        knows_users = ip in self.successors and any(map(is_service_file, setting_files(new.inputs)))
+        return next(_unknown_devices(self._old, self._segments(ip), knows_users=knows_users), "")
 
     def abandoned_server(self, ip: Address) -> str:
         """Like ``remaining_user``, but describe only a storage setting or a server in an abandoned subnet."""
@@ -186,21 +189,37 @@ def _describe(reference: AddressReference) -> str:
     return f"{reference.member.name}:{reference.line} still contains {reference.address}"
 
 
-def _unknown_devices(state: SiteState, segments: Iterable[Segment]) -> Iterator[str]:
-    """Describe each sign that a broadcast domain has a device whose addresses the input does not show."""
+def _unknown_devices(state: SiteState, segments: Iterable[Segment], *, knows_users: bool) -> Iterator[str]:
+    """Describe each sign that a broadcast domain has a device whose addresses the input does not show.
+
+    Unless ``knows_users`` is true, any trunk and any bridge for guests counts as such a sign.
+    """
     domain = state.switching.domain(segments)
     if not domain or any(segment.switch not in state.switches for segment in domain):
         yield "the input does not show the other devices in its VLAN"
         return
     edges = EdgePorts(state, trusts_descriptions=False)
     for edge in edges.reached_from(domain):
-        if edges.indicates_device(edge):
+        if not knows_users or edges.indicates_device(edge):
             yield f"a device behind {edge.port.title} may still use the old addresses"
     for segment in sorted(domain):
         if has_overlay(state.switches[segment.switch].configuration):
             yield f"the overlay of {segment.switch} may connect other devices to its VLAN"
         for card, port in state.switching.port_of.items():
             host = state.hosts[card.host]
-            is_unknown = port.is_guess or host.configuration is None or host.has_unknown_address
-            if is_unknown and not host.is_router and port.segment(port.tag(segment.vlan)) == segment:
+            if host.is_router or port.segment(port.tag(segment.vlan)) != segment:
+                continue
+            if port.is_guess or host.configuration is None or host.has_unknown_address:
                 yield f"the input does not show the port and all addresses of {host.name}"
+            elif not knows_users and _may_connect_guests(host, segment.vlan):
+                yield f"guests of {host.name} may still use the old addresses"
+
+
+def _may_connect_guests(host: Host, vlan: int) -> bool:
+    """Return whether a bridge of a host may connect guests to a VLAN."""
+    for bridge in host.device.bridges.values():
+        for name in bridge.ports:
+            port = host.tracer.interfaces.get(name)
+            if port is None or port.kind != "vlan" or port.vlan in {None, vlan}:
+                return True
+    return False
