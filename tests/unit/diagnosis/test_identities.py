@@ -113,3 +113,34 @@ def test_mac_address_has_no_owner_behind_an_uplink_or_on_two_guest_ports(ports):
 
 def test_mac_address_of_a_host_belongs_to_the_bridge_above_its_card():
     assert owner("", card("eno1", GUEST, master="vmbr0"), card("vmbr0", GUEST)) == ("n3", "vmbr0", "")
+
+
+def cisco_table(switch, *entries):
+    rows = [f"  10    {bytes.fromhex(mac.replace(':', '')).hex('.', 2)}    {rest}\n" for mac, rest in entries]
+    return f"{switch}#show mac address-table\nVlan    Mac Address       Type        Ports\n{''.join(rows)}"
+
+
+@pytest.mark.parametrize(
+    ("table", "port"),
+    [
+        (cisco_table("sw1", (GUEST, "DYNAMIC     Gi1/0/7")), "Gi1/0/7"),
+        (cisco_table("sw1", (GUEST, "dynamic  0   F   F   Eth1/7")), "Eth1/7"),
+        (
+            f"Ethernet switching table : 1 entries, 1 learned\n  lan  {GUEST}  D  -  ge-0/0/7.0  0  0\n",
+            "ge-0/0/7",
+        ),
+        (f" #   MAC-ADDRESS  VID ON-INTERFACE  BRIDGE\n 0   D   {GUEST.upper()}  10 ether7  lan\n", "ether7"),
+    ],
+)
+def test_mac_address_leads_to_a_switch_port(table, port):
+    output = read(table, "table.txt", host="sw1")
+    assert not output.unknown
+    assert owner("", *output.facts)[:2] == ("sw1", port)
+
+
+def test_guest_precedes_an_edge_port_which_precedes_an_uplink():
+    tables = cisco_table("core", (GUEST, "DYNAMIC  Po1"), (FIRST, "DYNAMIC  Po1"))
+    tables += cisco_table("edge", (GUEST, "DYNAMIC  Gi0/7"), (GUEST, "STATIC  CPU"))
+    facts = read(tables, "tables.txt").facts
+    assert owner("", *facts)[:2] == ("edge", "Gi0/7")
+    assert owner(f"{GUEST} dev tap100i0 master vmbr0\n", *facts)[:2] == ("n3", "tap100i0")

@@ -278,14 +278,14 @@ def _is_essential(gap: Unread, facts: FactIndex) -> bool:
     Collectors routinely truncate long logs, and many optional commands fail on healthy nodes. A
     container cannot read the kernel log, which is not needed if all nodes record an undisturbed cluster.
     """
-    if gap.name.endswith("/logs/kernel.log") and gap.status == "unreadable":
+    if gap.is_kernel_log and gap.status == "unreadable":
         return not facts.derived(is_recorded_as_working)
     if gap.has_timed_out and gap.command.startswith(_CLUSTER_COMMANDS):
         return True
     if gap.status == "truncated":
         if own := [log for log in facts.all(NodeLog) if log.at and log.at.source == gap.name]:
             return not any(covers_recent_period(log, log.first_s) for log in own)
-        return "/logs/" not in gap.name and gap.command.startswith(_ESSENTIAL_COMMANDS)
+        return not gap.is_log and gap.command.startswith(_ESSENTIAL_COMMANDS)
     return gap.status != "failed" or gap.command.startswith(_ESSENTIAL_COMMANDS)
 
 

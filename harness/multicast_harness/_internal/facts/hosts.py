@@ -75,35 +75,6 @@ class ConfiguredInterface(DescribedFact):
         return f"{text} on {lower}" if lower else text
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class AdapterNamed(DescribedFact):
-    """The kernel's message that it has renamed an adapter. ``bus`` is the adapter's PCI address."""
-
-    subject: ClassVar[str] = _INTERFACES
-
-    name: str
-    former_name: str
-    bus: str = ""
-
-    def describe(self) -> str:
-        """Describe both names of the adapter."""
-        return f"{self.former_name} was renamed to {self.name}"
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class LearnedAddress(DescribedFact):
-    """A MAC address that a Linux bridge has learned on one of its ports."""
-
-    subject: ClassVar[str] = _INTERFACES
-
-    mac: str
-    port: str
-
-    def describe(self) -> str:
-        """Describe the address and its port."""
-        return f"{self.mac} was learned on {self.port}"
-
-
 class ErrorKind(Enum):
     """The event that an error counter counts. RECEIVE is a total, which can include other kinds."""
 

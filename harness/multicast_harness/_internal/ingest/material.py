@@ -10,7 +10,7 @@ from ..assumptions import Assumption, AssumptionCode
 from ..facts import Fact
 from ..facts.flows import FlowSpecified
 from ..facts.gaps import GapKind
-from ..facts.hosts import LearnedAddress
+from ..facts.identities import LearnedAddress
 from ..facts.log_context import LogContext
 from ..secrets import redact_lines
 from ..site.flows import Flow

@@ -17,6 +17,7 @@ from .names import host_name
 FORMAT = "mcast-collect"
 MANIFEST = "manifest.json"
 _VERSION = 1
+_KERNEL_LOG = "logs/kernel.log"
 _MAX_DETAIL = 200
 _KERNEL_STATE = "state/"
 _IGNORED = tuple(f"commands/{name}" for name, listing in LISTINGS.items() if listing.ignored)
@@ -129,4 +130,6 @@ def _gaps(snapshot: Snapshot, items: list[dict[str, str]], files: Mapping[str, M
             detail=detail,
             # The archives of earlier releases have no error key.
             has_timed_out=item.get("error") == "timeout" or detail.startswith("timed out"),
+            is_log=_FOLDERS.get(path.partition("/")[0]) is MemberKind.LOG,
+            is_kernel_log=path == _KERNEL_LOG,
         )

@@ -122,6 +122,8 @@ class Unread:
     detail: str = ""
     """The error message of a command that failed."""
     has_timed_out: bool = False
+    is_log: bool = False
+    is_kernel_log: bool = False
 
     @property
     def assumption(self) -> Assumption:

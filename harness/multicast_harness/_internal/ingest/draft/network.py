@@ -153,7 +153,7 @@ def draft(  # noqa: PLR0913  the first six parameters are released
         return with_running_state(others.as_only_network(drafted, interfaces), found, shut)
     prefix_length = IPv4Network(drafted.subnet).prefixlen if interfaces else 0
     whole = with_running_state(others.add_to(drafted, interfaces, prefix_length), found, shut)
-    return replace(whole, outline=placement.outline(drafted))
+    return replace(whole, outline=placement.outline(drafted, site))
 
 
 class _Placement:
@@ -370,7 +370,7 @@ class _Placement:
             vlans={placed.network.nic: placed.vlan for placed in self._placed},
         )
 
-    def outline(self, drafted: Draft) -> Draft:
+    def outline(self, drafted: Draft, site: DraftSwitches) -> Draft:
         """Return a simplified copy of a draft, in which the nodes, links and host bridges have no
         port names.
         """
@@ -385,18 +385,18 @@ class _Placement:
         return replace(
             drafted,
             switches=(
-                *(self._by_neighbour(switch, there.get(switch.name, {})) for switch in physical),
+                *(self._by_neighbour(switch, there.get(switch.name, {}), site) for switch in physical),
                 *(bridge for _, bridge, _ in placed if bridge is not None),
             ),
             nodes=tuple(node for node, _, _ in placed),
             links=(*joined, *(link for _, _, link in placed if link is not None)),
         )
 
-    def _by_neighbour(self, switch: DraftSwitch, there: Neighbours) -> DraftSwitch:
+    def _by_neighbour(self, switch: DraftSwitch, there: Neighbours, site: DraftSwitches) -> DraftSwitch:
         """Return a switch whose per-port settings in the cluster's VLAN name neighbours instead of ports."""
         if not there:
             return switch
-        named = vlan_settings(self._devices[switch.name], self._vlan, there)
+        named = vlan_settings(site.transcribers[switch.name].device_in(self._vlan), self._vlan, there)
         named.pop("address", None)
         vlans = switch.settings.get("vlans")
         if not isinstance(vlans, Mapping):

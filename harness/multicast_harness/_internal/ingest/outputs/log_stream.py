@@ -13,7 +13,7 @@ from typing import IO
 
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
-from multicast_harness._internal.facts.hosts import AdapterNamed
+from multicast_harness._internal.facts.identities import AdapterNamed
 from multicast_harness._internal.scenario.source.decoding import detect_encoding
 from multicast_harness._internal.secrets import redact_journal, redact_lines
 from .base.journal_json import TIMESTAMP_FIELD

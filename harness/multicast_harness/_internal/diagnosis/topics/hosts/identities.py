@@ -10,13 +10,8 @@ from ipaddress import ip_interface
 
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.facts import Fact
-from multicast_harness._internal.facts.hosts import (
-    AdapterNamed,
-    ConfiguredInterface,
-    Interface,
-    LearnedAddress,
-    Neighbour,
-)
+from multicast_harness._internal.facts.hosts import ConfiguredInterface, Interface, Neighbour
+from multicast_harness._internal.facts.identities import AdapterNamed, LearnedAddress, SwitchMacEntry
 from multicast_harness._internal.site.hosts import is_for_guests
 from .host_state import HostState, host_states
 
@@ -41,7 +36,7 @@ class RenamedAdapter:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MacOwner:
-    """The interface that has a MAC address, or the port that leads to its ``guest``."""
+    """The interface that has a MAC address, or the port that leads to its ``guest`` or to another device."""
 
     host: str
     interface: str
@@ -157,7 +152,7 @@ def _addresses_only_through(host: HostState, adapter: str) -> set[str]:
 
 
 def find_mac_owner(case: FactIndex, mac: str) -> MacOwner | None:
-    """Return the interface or the guest that has a MAC address, or None unless there is exactly one."""
+    """Return the interface, guest or switch port of a MAC address, or None unless there is exactly one."""
     owners = []
     for host in case.derived(host_states).values():
         # A bridge or a bond shares the address of a port, and is the interface that answers.
@@ -167,7 +162,28 @@ def find_mac_owner(case: FactIndex, mac: str) -> MacOwner | None:
         for port, entry in entries.items():
             if not own and _leads_to_guest(host, port):
                 owners.append(MacOwner(host=host.label, interface=port, guest=_guest_name(port), fact=entry))
+    owners = owners or _switch_ports(case, mac)
     return owners[0] if len(owners) == 1 else None
+
+
+def _switch_ports(case: FactIndex, mac: str) -> list[MacOwner]:
+    """Return the switch ports that have learned a MAC address, and are the closest to its owner.
+
+    An uplink also learns the addresses of other devices, so a port without any takes precedence.
+    """
+    entries_by_port: dict[tuple[str, str], dict[str, SwitchMacEntry]] = {}
+    for entry in case.all(SwitchMacEntry):
+        entries_by_port.setdefault((entry.where, entry.port), {})[entry.mac] = entry
+    exclusive: list[MacOwner] = []
+    shared: list[MacOwner] = []
+    for (switch, port), entries in entries_by_port.items():
+        if mac in entries:
+            owners = exclusive if len(entries) == 1 else shared
+            host = switch or "the switch"
+            owners.append(
+                MacOwner(host=host, interface=port, guest="a device behind a switch port", fact=entries[mac])
+            )
+    return exclusive or shared
 
 
 def _leads_to_guest(host: HostState, name: str) -> bool:

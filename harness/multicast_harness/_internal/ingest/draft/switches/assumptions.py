@@ -19,7 +19,6 @@ from multicast_harness._internal.ingest.configs.base.line_coverage import (
 from multicast_harness._internal.ingest.configs.base.line_scope import line_scope
 from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.switches.routeros_vlans import with_bridge_of
 from multicast_harness._internal.ingest.configs.unmodelled import PER_PORT
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.descriptions import SPARE
@@ -201,7 +200,7 @@ def _multicast(site: DraftSwitches, switch: str) -> Iterator[Assumption]:
     guess.
     """
     vlan = site.vlan
-    device = with_bridge_of(site.devices[switch], site.transcribers[switch].labels(vlan))
+    device = site.transcribers[switch].device_in(vlan)
     subject = "" if vlan is None else vlan_subject(vlan)
     settings = vlan_settings(device, vlan)
     if "snooping" not in settings and device.snooping.state.is_on is None:

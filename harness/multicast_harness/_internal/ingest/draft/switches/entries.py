@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.configs.switches.routeros_vlans import with_bridge_of
 from multicast_harness._internal.site.devices import AclEntry, Device, Port, RoutedInterface, vlan_subject
 from multicast_harness._internal.site.port_flags import enabled_flags
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
@@ -60,7 +61,7 @@ class SwitchTranscriber:
         if self.mlag_peer and any(self.index.port(self.name, name).mlag is not None for name in ports):
             found["mlag_peer"] = self.mlag_peer
         if vlans is None:
-            found |= vlan_settings(self._device, None, self.labels(None))
+            found |= vlan_settings(self.device_in(None), None, self.labels(None))
         else:
             found["vlans"] = {str(number): self.vlan(number) for number in sorted(vlans) or (DEFAULT_VLAN,)}
         in_order = [name for name in self.index.ports(self.name) if name in ports]
@@ -84,6 +85,10 @@ class SwitchTranscriber:
             for name in (port.name, *port.members)
         }
 
+    def device_in(self, vlan: int | None) -> Device:
+        """Return the switch with the multicast settings that apply to the connected ports of a VLAN."""
+        return with_bridge_of(self._device, self.labels(vlan))
+
     def vlan(self, number: int) -> _Entry:
         """Return the scenario settings for one VLAN of the switch."""
         declared, svi = self._device.vlans.get(number), svi_of(self._device, number)
@@ -91,7 +96,7 @@ class SwitchTranscriber:
         lines: dict[str, int] = {}
         if declared is not None and declared.name and self.configuration.platform.names_vlans:
             found["name"] = declared.name
-        found |= vlan_settings(self._device, number, self.labels(number))
+        found |= vlan_settings(self.device_in(number), number, self.labels(number))
         if found.get("address") not in self.addresses and (number == self.cluster_vlan or not self.connected):
             found.pop("address", None)
         unit = _NUMBERED_SVI.fullmatch(svi.name) if svi is not None and svi.address != "none" else None

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from multicast_harness._internal.ingest.configs.read import PLATFORMS
-from multicast_harness._internal.ingest.configs.switches.routeros_vlans import with_bridge_of
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.site.devices import (
     Device,
@@ -50,7 +49,6 @@ def vlan_settings(
 
     ``there`` maps the ports to the devices connected in that VLAN.
     """
-    device = with_bridge_of(device, there)
     found = _snooping(device, vlan) | per_port_settings(device, device, vlan, there)
     if _is_known_not_to_snoop(device, vlan):
         found = {"snooping": False} | found

@@ -1,0 +1,50 @@
+"""Facts that identify an adapter, or that locate the owner of a MAC address."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import ClassVar
+
+from . import DescribedFact
+from .hosts import Interface
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AdapterNamed(DescribedFact):
+    """The kernel's message that it has renamed an adapter. ``bus`` is the adapter's PCI address."""
+
+    subject: ClassVar[str] = Interface.subject
+
+    name: str
+    former_name: str
+    bus: str = ""
+
+    def describe(self) -> str:
+        """Describe both names of the adapter."""
+        return f"{self.former_name} was renamed to {self.name}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class LearnedAddress(DescribedFact):
+    """A MAC address that a Linux bridge has learned on one of its ports."""
+
+    subject: ClassVar[str] = Interface.subject
+
+    mac: str
+    port: str
+
+    def describe(self) -> str:
+        """Describe the address and its port."""
+        return f"{self.mac} was learned on {self.port}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SwitchMacEntry(DescribedFact):
+    """A dynamic entry in the MAC address table of a switch."""
+
+    mac: str
+    port: str
+
+    def describe(self) -> str:
+        """Describe the address and its port."""
+        return f"{self.mac} was learned on the switch port {self.port}"
