@@ -6,17 +6,18 @@ file are outdated.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
 from ..site.firewall import Table
 from ..site.ufw_files import UFW_FILES, listing_after_reload
-from .bundles import Member
+from .bundles import InputFileError, Member
 from .bundles.service_files import all_files, firewalld_item, is_proxmox_file
 from .draft.firewall.rule_texts import listing_of
 from .file_keys import file_key
 from .file_parser import digest_of
+from .live_commands import LIVE_FIREWALL, LIVE_NETWORK, with_inserted_rule
 from .load import Site
 from .outputs.firewall.nft_scripts import FLUSH_RULESET
 
@@ -42,12 +43,44 @@ _LISTINGS = {
 
 def apply_edits(old: Site, new: Site) -> tuple[Site, Site]:
     """Return both sites without the copies and listings that an edited file supersedes."""
+    live = [member for member in new.inputs.members if member.path in {LIVE_NETWORK, LIVE_FIREWALL}]
+    if live:
+        new = replace(_without(new, {member.name for member in live}), live_commands=tuple(live))
     edits = _Edits(old, new)
     superseded = {member.name for member in edits.superseded_copies()}
     old, new = _without(old, superseded), _without(new, superseded)
     for member in edits.edited:
         if member.snapshot is not None and member.path in _LISTINGS:
             old, new = _with_loaded_rules(old, new, member)
+    for member in live:
+        if member.path == LIVE_FIREWALL:
+            old, new = _with_live_rules(old, new, member)
+    return old, new
+
+
+def find_changed_listing(members: Iterable[Member], command: str) -> Member | None:
+    """Return the new version of the listing into which a command inserts a rule, or None if there is none."""
+    program = command.partition(" ")[0]
+    wanted = _LISTINGS["/etc/nftables.conf"] if program == "nft" else f"{program.removesuffix('-nft')}-save"
+    for member in members:
+        is_listing = member.snapshot is not None and member.command.replace("-nft-", "-").startswith(wanted)
+        if is_listing and (text := with_inserted_rule(member.text(), command)):
+            return member.with_text(text)
+    return None
+
+
+def _with_live_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
+    """Add the rules that a file of commands inserts to the listings in NEW. Raises InputFileError."""
+    for number, command in enumerate(file.text().splitlines(), 1):
+        listing = find_changed_listing((m for m in new.inputs.members if m.host == file.host), command)
+        if listing is None:
+            raise InputFileError(f"{file.name}:{number}: no archive lists this chain; write the fix again")
+        changed = replace(listing, name=f"{file.name}[rules after line {number}]")
+        new = replace(new, file_keys={**new.file_keys, changed.name: file_key(new, listing.name)})
+        new = _without(new, {listing.name}, added=[changed])
+        if not command.startswith("nft "):
+            tables = _tables(new, changed)
+            old, new = _without_nft_view(old, file.host, tables), _without_nft_view(new, file.host, tables)
     return old, new
 
 

@@ -15,7 +15,8 @@ from .configs.base.line_coverage import LineCoverage
 from .configs.linux.file_splitting import split_host_files
 from .configs.read import Configuration
 from .file_parser import InputFile
-from .host_inputs import RunningState, network_files
+from .host_inputs import RunningState, network_files, recorded_network
+from .live_commands import LIVE_NETWORK
 from .load import Site
 from .outputs.base.text import numbered_lines
 from .service_inputs import read_text
@@ -54,8 +55,18 @@ def find_host_files(site: Site, configuration: Configuration) -> tuple[HostFile,
         found = [_network_file(part, file, configuration) for part in member.parts]
     else:
         found = [_network_file(member, file, configuration)]
+    found += _live_commands(site, member.host)
     paths = {each.path for each in found}
     return (*found, *(other for other in _other_files(site, member.host) if other.path not in paths))
+
+
+def _live_commands(site: Site, host: str) -> Iterator[HostFile]:
+    for file in site.live_commands:
+        if file.host == host and file.path == LIVE_NETWORK:
+            members = [member for member in site.inputs.members if member.host == host]
+            network = recorded_network(members, site.parser.output)
+            network.run(file.text().splitlines())
+            yield HostFile(path=file.path, name=file.name, text=file.text(), undo=tuple(network.undo))
 
 
 def is_suse(site: Site) -> bool:

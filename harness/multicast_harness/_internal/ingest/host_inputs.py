@@ -21,6 +21,7 @@ from .bundles.content import from_bytes
 from .bundles.file_sets import join_network_files
 from .configs.linux.running_state import RUNNING_STATE, Listings, build_device, missing_part
 from .configs.read import Configuration
+from .live_commands import LIVE_NETWORK, LiveNetwork
 from .outputs.base.parsed_output import ParsedOutput
 from .outputs.base.records import Record, records
 
@@ -89,12 +90,16 @@ class Selection:
 
 
 def select_members(
-    inputs: Inputs, persistent: Collection[str], parse: Callable[[Member], ParsedOutput]
+    inputs: Inputs,
+    persistent: Collection[str],
+    parse: Callable[[Member], ParsedOutput],
+    live_commands: Sequence[Member] = (),
 ) -> Selection:
     """Return the standalone files, and each host's interfaces, firewall, neighbours and cluster file.
 
     For the hosts in ``persistent``, the configuration files take precedence over the running state. ``parse``
-    parses one listing, and lets the caller share the results with the diagnosis.
+    parses one listing, and lets the caller share the results with the diagnosis. The running state
+    includes the effect of the ``live_commands``.
     """
     selection = Selection(assumptions=list(inputs.assumptions), notes=list(inputs.notes))
     failed = {gap.name for gap in inputs.unread if gap.status == "failed"}
@@ -108,6 +113,11 @@ def select_members(
     snapshots = {snapshot.name for snapshot in inputs.snapshots}
     for root, members in hosts.items():
         state = _observed_state(selection, members, parse)
+        for file in live_commands:
+            if file.path == LIVE_NETWORK and file.snapshot is not None and file.snapshot.name == root:
+                network = LiveNetwork(state)
+                network.run(file.text().splitlines())
+                state = network.state
         prefers_files = any(m.host in persistent for m in members)
         _add_interfaces(selection, root, members, state, prefers_files=prefers_files)
         _add_firewall(selection, root, members, is_expected=root in snapshots)
@@ -174,6 +184,11 @@ def _add_interfaces(
         selection.assume(
             root, "the input shows neither the interfaces nor the network configuration of this host"
         )
+
+
+def recorded_network(members: Sequence[Member], parse: Callable[[Member], ParsedOutput]) -> LiveNetwork:
+    """Return the network that the listings of one host show."""
+    return LiveNetwork(_observed_state(Selection(), members, parse))
 
 
 def _observed_state(

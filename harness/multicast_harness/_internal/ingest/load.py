@@ -109,6 +109,8 @@ class Site:
     """For a comparison, the key of each file that replaces a file with another name."""
     edited_rule_files: tuple[Member, ...] = ()
     """For a comparison, the rule files of archives that ``inputs`` has replaced with their loaded rules."""
+    live_commands: tuple[Member, ...] = ()
+    """For a comparison, the files with commands that change only the running state of their hosts."""
 
     def parse(self, member: Member) -> InputFile:
         """Return the configurations in a file, for the platform that the user specified, if any."""
@@ -134,7 +136,7 @@ class Site:
     @cached_property
     def selection(self) -> Selection:
         """The files that describe the network."""
-        selection = select_members(self.inputs, self.persistent, self.parser.output)
+        selection = select_members(self.inputs, self.persistent, self.parser.output, self.live_commands)
         pasted: dict[Member, Sequence[Fact]] = {}
         for reading in self._state.readings:
             member = self._state.members.get(reading.source)

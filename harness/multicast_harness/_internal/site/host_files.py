@@ -55,6 +55,8 @@ class HostFile:
     """The first interface that a network file configures."""
     tables: tuple[Table, ...] = field(default=(), repr=False)
     """The tables in a file of firewall rules."""
+    undo: tuple[str, ...] = ()
+    """The commands that revert a file of commands for the running network."""
 
     @cached_property
     def settings(self) -> tuple[str, ...]:

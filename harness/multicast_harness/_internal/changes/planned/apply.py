@@ -30,6 +30,7 @@ from . import cluster, firewalld, firewalls
 from .files import NoPatchError, PlannedFiles
 from .network import patch_network, with_bond_name
 from .network_settings import describe_settings
+from .running_state import restore_running_state
 from .switches import check_commands
 
 _RUNNING_STATE_ONLY = "it changes only the running state, and no file"
@@ -147,7 +148,7 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
             firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
         else:
             of_network.append(argv)
-    if not of_network:
+    if not of_network or restore_running_state(files, edit.device, of_network, undo):
         return ""
     changed = patch_network(files, edit.device, of_network, undo)
     return describe_settings(changed, edit.device) if of_network == commands else ""

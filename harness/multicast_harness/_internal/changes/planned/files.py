@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.bundles import Member
@@ -89,6 +89,16 @@ class PlannedFiles:
         name = sibling.name.removesuffix(device_path(sibling)) + path
         self._members[name] = replace(sibling, name=name).at_path(path).with_text("")
         return self._members[name]
+
+    def add_live_commands(self, host: str, path: str, commands: Iterable[str]) -> None:
+        """Append commands for a running host to the file that stores them. Raises NoPatchError."""
+        collected = {m.path: m for m in self.of_host(host) if m.snapshot is not None and m.path}
+        siblings = [member for member in collected.values() if member.path.startswith("/etc/")]
+        if not siblings:
+            raise NoPatchError(f"the input has no archive with the files of {host}")
+        member = collected.get(path) or self.add(siblings[0], path)
+        lines = dict.fromkeys((*self.text(member).splitlines(), *commands))
+        self.update(member, "".join(f"{line}\n" for line in lines), host)
 
     def patches(self) -> Iterator[FilePatch]:
         """Yield a patch for each changed file. Raises NoPatchError if a changed line may have a secret."""

@@ -9,8 +9,10 @@ from itertools import pairwise
 
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
+from multicast_harness._internal.ingest.edited_archives import find_changed_listing
+from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
 from multicast_harness._internal.ingest.rule_files import rule_files
-from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
+from multicast_harness._internal.site.firewall import parse_rule_lines
 from multicast_harness._internal.site.openings import ChainAddress, Manager, parse_insertion
 from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
 from .files import NoPatchError, PlannedFiles, device_path
@@ -35,12 +37,15 @@ def is_firewall_file(path: str) -> bool:
 
 
 def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
-    """Add the rule that an nft or iptables command inserts to the file of its chain. Raises NoPatchError."""
+    """Add the rule that an nft or iptables command inserts to the file of its chain. Raises NoPatchError.
+
+    If only the running host has the chain, the command itself becomes a part of the fix.
+    """
     insertion = parse_insertion(argv)
     if insertion is None:
         raise NoPatchError(f"no file setting is known for `{shlex.join(argv)}`")
     address, added = insertion
-    tool, family, table, chain = address
+    tool, _family, table, chain = address
     is_filter = tool in UFW_FILES and table == "filter"
     direction = _UFW_DIRECTION.fullmatch(chain.lower())
     if is_filter and direction and _ufw_file(files, host, tool):
@@ -49,14 +54,14 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     for manager in Manager:
         if manager.owns_any([table, chain]):
             raise NoPatchError(manager.note)
+    command = shlex.join(argv)
     for member in _rule_files(files, host, tool):
-        lines = files.text(member).split("\n")
-        rules = parse_rule_lines(tool, lines)
-        own = [rule for rule in rules if rule.place == (family or rule.family, table, chain)]
-        if own:
-            files.update(member, "\n".join(_insert_first(lines, own, address.file_line(added))), host)
+        if text := with_inserted_rule(files.text(member), command):
+            files.update(member, text, host)
             return
-    raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
+    if find_changed_listing(files.of_host(host), command) is None:
+        raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
+    files.add_live_commands(host, LIVE_FIREWALL, [command])
 
 
 def patch_ufw(files: PlannedFiles, host: str, argv: Argv) -> None:
@@ -91,7 +96,7 @@ def _patch_ufw_file(files: PlannedFiles, host: str, tool: str, direction: str, r
     if member is None or not own:
         raise NoPatchError(f"the input lacks {UFW_FILES[tool]} of {host}; run mcast collect again")
     added = ChainAddress(tool, "", "filter", chain).file_line(rule)
-    files.update(member, "\n".join(_insert_first(lines, own, added)), host)
+    files.update(member, "\n".join(insert_first(lines, own, added)), host)
 
 
 def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
@@ -103,18 +108,6 @@ def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
         return any(each.tool == tool and each.lines == file.lines for each in rule_files(file))
 
     return list(filter(is_rule_file, files.of_host(host)))
-
-
-def _insert_first(lines: Sequence[str], chain: Sequence[RuleLine], added: str) -> list[str]:
-    """Insert a rule before the other rules of a chain, given its rules and its declaration."""
-    rules = [rule for rule in chain if rule.is_rule]
-    model = lines[(rules or chain)[0].line - 1]
-    indentation = model[: len(model) - len(model.lstrip())]
-    position = rules[0].line - 1 if rules else chain[0].line
-    # iptables-restore expects the declarations of all chains before the rules.
-    while not rules and position < len(lines) and lines[position].lstrip().startswith((":", "policy")):
-        position += 1
-    return [*lines[:position], indentation + added, *lines[position:]]
 
 
 def proxmox_rule(argv: Argv) -> str:

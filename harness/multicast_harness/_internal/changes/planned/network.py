@@ -98,6 +98,11 @@ def host_network_files(files: PlannedFiles, host: str) -> list[Member]:
     return found
 
 
+def configured_network(files: PlannedFiles, host: str) -> Configuration:
+    """Return the parsed network files of a host. Raises NoPatchError."""
+    return _NetworkEditor(files, host).parsed
+
+
 class _NetworkEditor:
     """The network files of one host, and the settings that their current texts specify."""
 
@@ -107,7 +112,7 @@ class _NetworkEditor:
         parsed = self._parse({}) if self._members else None
         if parsed is None:
             raise NoPatchError(f"the input has no network files of {host}")
-        self._parsed = parsed
+        self.parsed = parsed
         self._settings = editable_settings(parsed.device)
 
     def has(self, key: Key, value: str) -> bool:
@@ -116,11 +121,11 @@ class _NetworkEditor:
             return self._settings.get(key, "") == value
         if key in self.implicit_bridge_mtus() and value != str(STANDARD_MTU):
             return False
-        return str(inherited_mtu(self._parsed.device, key.interface)) == value
+        return str(inherited_mtu(self.parsed.device, key.interface)) == value
 
     def implicit_bridge_mtus(self) -> dict[Key, int]:
         """Return the MTU that each Linux bridge without an MTU of its own can take from its ports."""
-        device, mtus = self._parsed.device, {}
+        device, mtus = self.parsed.device, {}
         for name, bridge in device.bridges.items():
             key = Key(name, "mtu")
             if not bridge.kind and key not in self._settings:
@@ -151,7 +156,7 @@ class _NetworkEditor:
 
     def _add(self, key: Key, place: Key, value: str) -> bool:
         """Add a line for ``key`` to the definition of the interface that ``place`` names."""
-        platform = self._parsed.platform.name
+        platform = self.parsed.platform.name
         return self._try(partial(edits.additions, platform=platform, key=place, value=value), {key: value})
 
     def _create_vlan(self, name: str, parent: str, vlan: str) -> bool:
@@ -159,7 +164,7 @@ class _NetworkEditor:
             return [edits.new_vlan_interface(text, name, parent, vlan)]
 
         expected = {Key(name, "parent"): parent, Key(name, "id"): vlan}
-        return "ifupdown" in self._parsed.platform.name and self._try(append, expected)
+        return "ifupdown" in self.parsed.platform.name and self._try(append, expected)
 
     def _rename_vlan(self, name: str, vlan: str) -> bool:
         """Change the VLAN ID at the end of an interface's name, in all files."""
@@ -216,7 +221,7 @@ class _NetworkEditor:
 
     def _interface_towards(self, target: str) -> str:
         """Return the interface that reaches a gateway. ``target`` may also be the name of the interface."""
-        if target in self._parsed.device.network.interfaces:
+        if target in self.parsed.device.network.interfaces:
             return target
         for key in self._settings:
             is_address = key.name == "address" and "/" in key.item
@@ -236,7 +241,7 @@ class _NetworkEditor:
         parsed = self._parse(texts)
         # The parser stores a route within a local subnet, but flags its line because a scenario lacks it.
         new_routes = sum(key.name == "route" and value == PRESENT for key, value in expected.items())
-        if parsed is None or unknown_lines(parsed) > unknown_lines(self._parsed) + new_routes:
+        if parsed is None or unknown_lines(parsed) > unknown_lines(self.parsed) + new_routes:
             return False
         settings, intended = editable_settings(parsed.device), self._settings | expected
         for key in settings.keys() | intended.keys():
@@ -244,7 +249,7 @@ class _NetworkEditor:
                 return False
         for member, text in texts.items():
             self._files.update(member, text, self._host)
-        self._parsed, self._settings = parsed, settings
+        self.parsed, self._settings = parsed, settings
         return True
 
     def _parse(self, texts: Mapping[Member, str]) -> Configuration | None:

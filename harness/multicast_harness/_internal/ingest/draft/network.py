@@ -62,7 +62,7 @@ from .progress import DraftProgress, named_switches
 from .querier_hosts import find_querier_bridges
 from .quorum_server import place_server
 from .reimport.earlier_cabling import carried_over, node_cables
-from .switches.assumptions import switch_assumptions
+from .switches.assumptions import DraftSwitches, switch_assumptions
 from .switches.connected import ConnectedSwitches
 from .switches.settings import vlan_settings
 from .switches.spanning_tree import LOOP_REASON, TreeTranscriber

@@ -22,6 +22,7 @@ from ..draft.firewall.node_rules import unusable_table
 from ..draft.firewall.rule_texts import listing_of
 from ..file_parser import InputFile
 from ..host_files import path_in_tree
+from ..live_commands import LIVE_FIREWALL
 from ..load import Site
 from ..rule_files import loading_tool
 from ..service_inputs import FirewalldFolder, is_firewalld_table, read_text
@@ -140,6 +141,9 @@ class SiteFirewalls:
                 found.rule_files[path or _USUAL_PATHS[tool]] = member
 
     def _originals(self, found: _Input) -> Iterator[HostFile]:
+        for member in self._site.live_commands:
+            if member.path == LIVE_FIREWALL and self._owner(member.host, member.name) is found:
+                yield HostFile(path=member.path, name=member.name, text=read_text(member))
         if found.host_file:
             yield HostFile(path=_HOST_PATH, name=found.host_file.name, text=found.host_file.text)
         if found.folder:

@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
     InvalidFileError,
     parse_file,
 )
+from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
@@ -30,6 +31,7 @@ from .cluster.firewall_service import NFTABLES_SERVICE, FirewallService, firewal
 from .file_steps import Loading, changed_files, file_instructions
 from .files import FileChange, quote
 from .kernel_checks import lacks, shows
+from .live_commands import live_firewall_instructions
 from .model import CommandBlock, CommandKind, Instructions, ShellFunction
 from .shell import define
 
@@ -74,9 +76,10 @@ def _node_instructions(
     """Return the instructions for the changed firewall files of a node, grouped by their tools."""
     old_files = old.originals if old else ()
     new_files = new.originals if new else ()
-    changes = list(changed_files(old_files, new_files))
-    obstacles = tuple(_uninstalled_tables(node, old, new, changes))
-    if not changes:
+    live = live_firewall_instructions(node, old_files, new_files)
+    changes = [change for change in changed_files(old_files, new_files) if change.path != LIVE_FIREWALL]
+    obstacles = () if live.commands else tuple(_uninstalled_tables(node, old, new, changes))
+    if not changes and not live.commands:
         return _without_file_changes(node, obstacles)
 
     rule_files, firewalld_files, proxmox_files = [], [], []
@@ -89,7 +92,7 @@ def _node_instructions(
             proxmox_files.append(change)
         else:
             rule_files.append(change)
-    instructions = Instructions(obstacles=obstacles)
+    instructions = replace(live, obstacles=obstacles)
     if rule_files:
         instructions = instructions.then(_rule_instructions(node, rule_files, old_files, new_files))
     if ufw_files := [change for change in changes if change.path in UFW_FILES.values()]:

@@ -1,0 +1,70 @@
+"""The instructions for the commands of a fix that change only the running state of a host."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
+from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.site.openings import HANDLE, parse_insertion
+from ..ordering.kernel_state import NetworkChange
+from .file_steps import Loading, file_instructions
+from .kernel_checks import kernel_checks
+from .model import Instructions
+
+_NOTE = (
+    "No collected file produces the faulty state, so only the running state changes. The fault will return "
+    "if a script or a program has caused it."
+)
+
+
+def live_network_instructions(old: Host, new: Host) -> Instructions | None:
+    """Return the instructions for the live commands of either version, or None if both have the same."""
+    before, after = _find(old.files, LIVE_NETWORK), _find(new.files, LIVE_NETWORK)
+    if before.settings == after.settings:
+        return None
+    return _instructions(new.name, before, after, list(kernel_checks(NetworkChange(before=old, after=new))))
+
+
+def live_firewall_instructions(node: str, old: Sequence[HostFile], new: Sequence[HostFile]) -> Instructions:
+    """Return the instructions that insert the live rules of the new version, instead of those of the old."""
+    before, after = (_with_deletions(_find(files, LIVE_FIREWALL)) for files in (old, new))
+    if before.settings == after.settings:
+        return Instructions()
+    checks = [line.replace(" -D ", " -C ", 1) for line in after.undo if " -D " in line]
+    return _instructions(node, before, after, checks)
+
+
+def _find(files: Iterable[HostFile], path: str) -> HostFile:
+    """Return the file that has a path, or else an empty file."""
+    return next((file for file in files if file.path == path), HostFile(path=path, name="", text=""))
+
+
+def _instructions(node: str, before: HostFile, after: HostFile, checks: Sequence[str]) -> Instructions:
+    forward = Loading(after=[*before.undo, *_quoted(after)], notes=(_NOTE,))
+    backward = Loading(after=[*after.undo, *_quoted(before)])
+    instructions = file_instructions(node, (), forward, backward, checks)
+    return instructions if checks else replace(instructions, checks=())
+
+
+def _quoted(file: HostFile) -> list[str]:
+    return [shlex.join(shlex.split(line)) for line in file.settings]
+
+
+def _with_deletions(file: HostFile) -> HostFile:
+    """Add the undo commands to a file of insertions. nft needs the handle of the first rule of the chain."""
+    undo = []
+    for line in reversed(file.settings):
+        argv = shlex.split(line)
+        insertion = parse_insertion(argv)
+        assert insertion is not None, "the loader rejects other commands"
+        address, rule = insertion
+        _, deletion = address._replace(tool=argv[0]).insert_rule(rule)
+        listing = shlex.join(("nft", "-a", "list", "chain", address.family, address.table, address.chain))
+        # The first handle in the listing is that of the chain.
+        handle = f"$({listing} | sed -n 's/^\\t.* # handle //p' | sed -n 2p)"
+        undo.append(str(deletion).replace(HANDLE, f'"{handle}"'))
+    return replace(file, undo=tuple(undo))
