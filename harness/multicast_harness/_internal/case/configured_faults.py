@@ -131,7 +131,7 @@ def _host_proposal(corrections: Sequence[HostCorrection], needs: SiteNeeds, read
     for each in corrections:
         finding = _finding(each.keys, (each.site,), reading)
         findings.append(replace(finding, title=each.problem, command="ip -d address"))
-    return replace(proposal, findings=tuple(findings))
+    return replace(proposal, findings=tuple(findings), commands=tuple(each.edit for each in corrections))
 
 
 def _broken_needs(needs: SiteNeeds) -> list[NeedResult]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -27,6 +27,7 @@ from ..scenario.loader import BASE, LoadedVariant, load
 from ..scenario.source import Data
 from ..site.cluster import Transport
 from ..testing.trial import Edit, TimedBatch, duration, edited
+from .recorded_nodes import own_configs, without_icmp_limits
 
 SETTLED_S = 45.0
 """The time by which a healthy cluster has formed."""
@@ -40,6 +41,8 @@ PROBE = "probe"
 _PROBE_GROUP = "239.192.3.20"
 _MAX_PAUSE = "10s"
 _STALL_S = 5.0
+_SHUTDOWN_S = 15.0
+"""The time at which an absent node leaves. The cluster has formed by then, and settles again in time."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -84,6 +87,9 @@ class Forecast:
         differences = run_differences(
             observed, replace(shown, holds=holds), sorted(nodes), links, uses_multicast=uses_multicast
         )
+        # The model records no links to a node that is off.
+        absent = self.health.views.keys() - self.symptom.views.keys()
+        differences = [key for key in differences if absent.isdisjoint(key.nodes)]
         # The symptom of a host that the model lacks is not reproduced.
         differences += [Property(Aspect.MEMBERSHIP, (node,)) for node in observed.views if node not in nodes]
         if self.symptom.probes:
@@ -95,15 +101,16 @@ class Forecast:
 
 def import_site(site: Site) -> ValidDraft:
     """Import a site without its observed faults, which the diagnosis reports itself. Raises HarnessError."""
-    drafted = draft_site(site, site.options.vlan, site.input_assumptions)
-    return with_profiles(valid_draft(drafted, site.devices), site.measured)
+    drafted = without_icmp_limits(draft_site(site, site.options.vlan, site.input_assumptions))
+    valid = with_profiles(valid_draft(drafted, site.devices), site.measured)
+    return replace(valid, own_configs=tuple(own_configs(site, valid.draft)))
 
 
 def load_draft(valid: ValidDraft, *, replays: bool = False) -> LoadedVariant:
     """Load a draft scenario without the failover test and the guessed fencing policy that the importer adds.
 
-    Unless ``replays`` is true, interfaces that were observed to be down are brought up. The scenario then
-    contains no injected fault, so any failure results from the configuration.
+    Unless ``replays`` is true, interfaces that were observed to be down are brought up, and all nodes use
+    the same cluster configuration. Any failure then results from a setting that the model can repair.
     """
     draft = valid.draft
     kept = tuple(entry for entry in draft.assumptions if entry.code is not AssumptionCode.FENCING_POLICY)
@@ -113,7 +120,28 @@ def load_draft(valid: ValidDraft, *, replays: bool = False) -> LoadedVariant:
     if replays:  # A fenced node returns idle, so the collected HA status does not apply to a past incident.
         draft = replace(draft, armed_nodes=None)
     text = scenario_text(draft, (), max_speed=valid.speed)
-    return load(Path("case.scenario.yaml"), text=text).variant(BASE)
+    variant = load(Path("case.scenario.yaml"), text=text).variant(BASE)
+    edits: list[Edit] = []
+    if valid.absent_nodes:
+        edits.append((("timeline",), list(_shutdowns(valid))))
+    if replays:
+        edits += ((("traffic", "ring", "except", node), {"config": own}) for node, own in valid.own_configs)
+    return edited(variant, edits) if edits else variant
+
+
+def _shutdowns(valid: ValidDraft) -> Iterator[Data]:
+    """Yield the steps that switch off the absent nodes, and their bridges, which may be queriers."""
+    for node in valid.draft.nodes:
+        if node.name in valid.absent_nodes:
+            yield {"at": duration(_SHUTDOWN_S), "shutdown": node.name}
+            for bridge in sorted({nic.on for nic in node.interfaces if nic.on.startswith(f"{node.name}-")}):
+                yield {"at": duration(_SHUTDOWN_S + 3), "power_off": bridge}
+
+
+def running_nodes(variant: LoadedVariant, cluster: PlanCorosync) -> list[str]:
+    """Return the nodes that the timeline of an imported network does not switch off."""
+    absent = {step.shutdown for step in variant.scenario.timeline}
+    return [node for node in cluster.hosts if node not in absent]
 
 
 def without_guessed_snooping(valid: ValidDraft) -> ValidDraft:
@@ -187,11 +215,12 @@ def forecast(
     if (cluster := cluster_of(plan)) is not None:
         history = History(prediction.records, plan)
         health = measure_health(history, cluster, (SETTLED_S, plan.duration_s), names)
+        running = [names[node] for node in running_nodes(variant, cluster)]
         symptom = Symptom(
             size=len(cluster.hosts),
-            views={node: min(views, key=_health) for node, views in health.views.items()},
+            views={node: min(views, key=_health) for node, views in health.views.items() if node in running},
             links=links_by_node(history, cluster, plan.duration_s - 1, names),
-            is_stalled=_has_stalled(Availability(history, cluster)),
+            is_stalled=_has_stalled(Availability(history, cluster), len(running)),
         )
     return Forecast(
         variant=variant,
@@ -218,9 +247,8 @@ def _health(view: View) -> tuple[int, bool, list[str]]:
     return view.count or 0, bool(view.is_quorate), sorted(view.members or ())
 
 
-def _has_stalled(availability: Availability) -> bool:
-    """Return whether a ring with all nodes stopped delivering messages or re-formed after ``SETTLED_S``."""
-    size = len(availability.cluster.hosts)
+def _has_stalled(availability: Availability, size: int) -> bool:
+    """Return whether a ring of ``size`` nodes stopped delivering or re-formed after ``SETTLED_S``."""
     for node, pauses in availability.pauses.items():
         was_whole = False
         for (from_s, until_s), members in availability.rings(node):

@@ -26,7 +26,7 @@ from ..plan.workloads.corosync import PlanCorosync
 from ..scenario.loader import LoadedVariant
 from ..scenario.source import Data
 from ..testing.trial import Edit, TimedBatch, duration, edited
-from .forecast import LONG_S, SETTLED_S, Forecast, cluster_of, load_draft, node_names
+from .forecast import LONG_S, SETTLED_S, Forecast, cluster_of, load_draft, node_names, running_nodes
 
 if TYPE_CHECKING:
     from ..changes.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
@@ -62,6 +62,7 @@ def trace_losses(variant: LoadedVariant, plan: Plan, batch: TimedBatch, traffic:
     if cluster is None or not cluster.transport.needs_multicast or cluster.broadcast:
         return None
     result, names = _probe(variant, cluster, batch), _endpoint_names(plan, cluster, traffic)
+    running = tuple(node_names(plan, traffic)[node] for node in running_nodes(variant, cluster))
     multicast = _lasting_losses(result.losses, names)
     losses = Losses(
         multicast=frozenset(multicast),
@@ -70,7 +71,7 @@ def trace_losses(variant: LoadedVariant, plan: Plan, batch: TimedBatch, traffic:
         delayed=frozenset(pair for pair, at_s in multicast.items() if at_s > SETTLED_S),
     )
     unknowns = tuple(map(unknown_of, vendor_defaults(result.defaults)))
-    return LossTrace(nodes=tuple(names.values()), losses=losses, unknowns=unknowns)
+    return LossTrace(nodes=running, losses=losses, unknowns=unknowns)
 
 
 def with_directions(predicted: Forecast, observed: Symptom, batch: TimedBatch, traffic: Traffic) -> Forecast:
@@ -105,7 +106,9 @@ def _probe(variant: LoadedVariant, cluster: PlanCorosync, batch: TimedBatch) -> 
     workload = Workload(transport=cluster.transport.value, is_multicast=False, port=cluster.port)
     if cluster.transport.needs_multicast:
         workload = replace(workload, is_multicast=True, group=str(cluster.group), ttl=cluster.hops)
-    mesh: Data = {"mesh": list(cluster.endpoints(link)), "group": workload.group, "ttl": workload.ttl}
+    endpoints = dict(zip(cluster.hosts, cluster.endpoints(link), strict=True))
+    running: Data = [endpoints[node] for node in running_nodes(variant, cluster)]
+    mesh: Data = {"mesh": running, "group": workload.group, "ttl": workload.ttl}
     edits: list[Edit] = [(("traffic", _TRACE), mesh), (("expect",), None), (("duration",), duration(LONG_S))]
     edits += [(("traffic", name), None) for name in variant.scenario.traffic]
     return measure_delivery(batch.predict(workload.apply(build(edited(variant, edits)), ())))

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from ..diagnosis.cause_types import Cause, FaultSite
 from ..diagnosis.topics.simulation import ModelFinding
 from ..search.fix.model import CandidateChange
-from ..site.changes import SiteChange
+from ..site.changes import HostCommands, SiteChange
 from ..text import all_nodes, join_names
 from .presentation.content import CaseFix
 
@@ -20,7 +20,8 @@ class Proposal:
     ``causes`` holds the diagnosed causes that the change is meant to remove. ``origin`` is set if the change
     corrects the file in which a fault originates. It names the node or port, and is empty for a shared file.
     ``findings`` holds the faults that the files have if the change restores a need. ``moves`` holds the
-    same change as edits of the imported scenario, if the model has run it.
+    same change as edits of the imported scenario, if the model has run it. ``commands`` have the
+    effect of its file patches on the running hosts, if they are known.
     """
 
     fix: CaseFix
@@ -28,6 +29,7 @@ class Proposal:
     origin: FaultSite | None = None
     findings: tuple[ModelFinding, ...] = ()
     moves: tuple[CandidateChange, ...] = ()
+    commands: tuple[HostCommands, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

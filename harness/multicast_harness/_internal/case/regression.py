@@ -12,7 +12,7 @@ from ..ingest.valid_draft import validate_text
 from ..output import Kind
 from ..plan.build import build
 from ..scenario.loader import LoadedVariant
-from ..scenario.source import Data
+from ..scenario.source import Data, to_data
 from ..search.fix.search import is_healthy
 from ..testing.scenario_data import dump_scenario, scenario_sections, variant_changes
 from ..testing.trial import TimedBatch, duration, edited
@@ -75,7 +75,17 @@ def regression_text(simulation: Simulation, report: CaseReport, fix: ChosenFix |
         return _scenario_text(title, failing, fixed, about, is_stall=False)
     # A daemon may have exited while its ring broke up.
     causes = [cause for cause in report.causes if cause.key not in DAEMON_EXITS] or list(report.causes)
-    return _scenario_text(causes[0].title, failing, fixed, about, is_stall=simulation.is_stall)
+    return _scenario_text(
+        fixed_causes(fix) or causes[0].title, failing, fixed, about, is_stall=simulation.is_stall
+    )
+
+
+def fixed_causes(fix: ChosenFix) -> str:
+    """Return the titles of the causes that a fix removes, or an empty string unless there are several."""
+    titles: dict[str, None] = {}
+    for part in fix.parts:
+        titles.update(dict.fromkeys(cause.title for cause in part.causes))
+    return "; in addition, ".join(titles) if len(titles) > 1 else ""
 
 
 def _healthy_variant(failing: Forecast, fix: ChosenFix, site: Site, *, replays: bool) -> LoadedVariant | None:
@@ -101,6 +111,9 @@ def _scenario_text(title: str, failing: Forecast, fixed: LoadedVariant, about: s
     fix: dict[str, Data] = {"role": FIX, "about": about, "duration": duration(fixed_s)}
     fix |= variant_changes(base, scenario_sections(fixed))
     fix["expect"] = healthy_expectations(failing.plan, fixed_s - 1)
+    tree = to_data(failing.variant.tree)
+    if isinstance(tree, dict) and "timeline" in tree:
+        base["timeline"] = tree["timeline"]
     for speed in _LAB_SPEEDS:
         header: dict[str, Data] = {
             "scenario": f"Regression test: {title}",

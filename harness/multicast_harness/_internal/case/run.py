@@ -29,6 +29,7 @@ from .presentation.content import CaseFix, CaseReport, FixAction, IncidentReport
 from .proposals import ChosenFix, Proposal
 from .reading import Reading, apply_rules, is_only_configuration, require_health
 from .recommendation import causes_to_fix, diagnosed_proposals
+from .recorded_nodes import absent_nodes
 from .regression import NoScenarioError, regression_text
 from .report import build_report
 from .simulation import MODEL, ONLY_FIREWALLS, Simulation, not_attempted, simulate
@@ -342,6 +343,7 @@ def _simulate(
         if not valid.draft.cluster and all(observed.probes.values()):
             reason = "the input has no cluster configuration and no failed multicast probe"
             return not_attempted(_NO_FLOWS if site.flows else reason, observed)
+        valid = replace(valid, absent_nodes=absent_nodes(site, valid.draft))
         return _simulate_known_devices(valid, reading, observed, TimedBatch(within_s, on_progress))
     except HarnessError as error:
         problem = error.problems[0].message if isinstance(error, ScenarioError) else str(error)

@@ -16,7 +16,7 @@ from ..diagnosis.ranking import DAEMON_EXITS
 from ..diagnosis.risks import EXPIRY_CAUSES
 from ..diagnosis.topics.multicast.delivery_findings import find_cluster_loss_at_expiry
 from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
-from ..errors import HarnessError
+from ..errors import HarnessError, ScenarioError
 from ..facts.snooping import Snooping
 from ..health.comparison import ONSET, Aspect, describe_differences
 from ..health.symptom import Symptom
@@ -122,9 +122,10 @@ def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Time
     else:
         result = _simulate(valid, reading, observed, batch)
         result = _with_host_interfaces(result, {n.name: n.renamed_interfaces for n in valid.draft.nodes})
-    if has_down_interface and result.reproduction.status is not Status.REPRODUCED:
-        with suppress(TimeLimitError):
-            return _with_interfaces_down(valid, result, reading, observed, batch)
+    has_own_config = is_present and bool(valid.own_configs)
+    if (has_down_interface or has_own_config) and result.reproduction.status is not Status.REPRODUCED:
+        with suppress(TimeLimitError, ScenarioError):  # A scenario cannot express every differing setting.
+            return _with_recorded_faults(valid, result, reading, observed, batch)
     return result
 
 
@@ -148,10 +149,10 @@ def _with_host_interfaces(result: Simulation, renamed: Mapping[str, Mapping[str,
     )
 
 
-def _with_interfaces_down(
+def _with_recorded_faults(
     valid: ValidDraft, configured: Simulation, reading: Reading, observed: Symptom, batch: TimedBatch
 ) -> Simulation:
-    """Check whether the interfaces that were observed to be down account for the whole symptom."""
+    """Check whether the unusable interfaces and the nodes' own corosync.conf explain the whole symptom."""
     variant = load_draft(valid, replays=True)
     plan = build(variant)
     trace = trace_losses(variant, plan, batch, reading.assessment.traffic)
@@ -162,19 +163,23 @@ def _with_interfaces_down(
         if differences
         else "is the observed symptom, so no further fault is needed to explain it"
     )
-    lead = "The model cannot explain why an interface is unusable."
+    down = [nic.name for nic in valid.draft.interfaces if nic.is_down]
+    replayed = [f"{node} uses its own cluster configuration" for node, _ in valid.own_configs]
+    lead = state = "The nodes have different cluster configurations."
+    if down:
+        replayed.append(f"a cluster interface of {listed(down)} is down, blocked or without its address")
+        lead, state = "The model cannot explain why an interface is unusable.", "An interface was unusable."
     status = Status.NOT_ATTEMPTED
     if configured.forecast is not None and configured.forecast.failure is not None:
-        lead = "The configuration alone causes a different failure in the model. An interface was unusable."
+        lead = f"The configuration alone causes a different failure in the model. {state}"
         status = configured.reproduction.status
-    down = [nic.name for nic in valid.draft.interfaces if nic.is_down]
     reproduction = Reproduction(
         status=status,
         text=f"{lead} When that observed state is replayed, the result {outcome}.",
         observed=observed.describe(),
         predicted=predicted.describe(),
         explanation=configured.reproduction.explanation,
-        replayed=(f"a cluster interface of {listed(down)} is down, blocked or without its address",),
+        replayed=tuple(replayed),
     )
     return replace(configured, reproduction=reproduction, replayed=None if differences else predicted)
 

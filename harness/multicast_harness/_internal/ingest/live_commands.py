@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from ipaddress import ip_interface, ip_network
 from itertools import pairwise
@@ -17,6 +17,7 @@ from ..diagnosis.topics.hosts.host_state import HostState
 from ..facts import KernelSetting
 from ..facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
 from ..site.firewall import RuleLine, parse_rule_lines
+from ..site.host_files import HostFile
 from ..site.openings import parse_insertion
 from .bundles import InputFileError
 
@@ -24,8 +25,9 @@ LIVE_NETWORK, LIVE_FIREWALL = "/running-network.commands", "/running-firewall.co
 _WORD = r"[\w.:/-]+"
 _LINK = rf"ip link set (?:dev )?({_WORD})"
 _ADDRESS = rf"ip(?: -6)? address (add|del) ({_WORD}) (?:(?:brd|broadcast) [\d.+]+ )?dev ({_WORD})"
-_ROUTE_TYPE = "unicast|blackhole|unreachable|prohibit"
-_ROUTE = rf"ip route (add|prepend|replace|del) (?:({_ROUTE_TYPE}) )?({_WORD})((?: {_WORD})*)"
+_REJECTING = "blackhole|unreachable|prohibit"
+_DELETION = re.compile(rf"ip (?:rule del|route del (?:{_REJECTING})) ")
+_ROUTE = rf"ip route (add|prepend|replace|del) (?:(unicast|{_REJECTING}) )?({_WORD})((?: {_WORD})*)"
 _RULE = rf"ip rule del (?:priority|pref) (\d+)((?: {_WORD})*)"
 _VLAN = rf"bridge vlan add dev ({_WORD}) vid (\d+)(?:-(\d+))?( pvid untagged)?"
 
@@ -172,6 +174,13 @@ class LiveNetwork:
         if untagging and port.pvid:
             undo.append(f"bridge vlan add dev {name} vid {port.pvid} pvid untagged")
         return undo
+
+
+def routing_deletions(files: Iterable[HostFile]) -> Iterator[str]:
+    """Yield the live commands that delete a rule or a rejecting route, which a parsed host lacks."""
+    for file in files:
+        if file.path == LIVE_NETWORK:
+            yield from filter(_DELETION.match, file.settings)
 
 
 def _is_selected(route: Route, selector: Route) -> bool:

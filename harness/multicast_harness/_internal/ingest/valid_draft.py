@@ -40,6 +40,10 @@ class ValidDraft:
 
     draft: Draft
     speed: int
+    absent_nodes: tuple[str, ...] = ()
+    """The nodes that a diagnosis has found to be switched off."""
+    own_configs: tuple[tuple[str, str], ...] = ()
+    """Each node whose cluster configuration differs from the usual one, with its text without secrets."""
 
 
 def draft_site(

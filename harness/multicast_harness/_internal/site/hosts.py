@@ -142,6 +142,14 @@ class HostNetwork(Generic[_I_co]):
         """Return the ports of a bridge or the members of a bond."""
         return self._members.get(master.name, [])
 
+    def is_free_card(self, interface: HostInterface) -> bool:
+        """Return whether an interface is a card without a master, a VLAN or an address of its own."""
+        if interface.kind not in {"", "veth"} or interface.is_guest_port or "LOOPBACK" in interface.flags:
+            return False
+        has_address = any(not address.startswith("fe80:") for address in interface.addresses or ())
+        is_parent = any(other.parent == interface.name for other in self.interfaces.values())
+        return not (interface.master or has_address or is_parent)
+
     def is_bridge(self, interface: HostInterface) -> bool:
         """Return whether an interface is a bridge. Without ``ip -d``, infer this from its ports."""
         if interface.kind:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import shlex
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Record
@@ -19,8 +21,12 @@ from multicast_harness._internal.replica.cluster_scenario import CLUSTER, FAULT,
 from multicast_harness._internal.replica.daemons import Corosync
 from multicast_harness._internal.replica.injection import Injections
 from multicast_harness._internal.replica.investigation import Investigation
+from multicast_harness._internal.replica.kernel_state.model import DeviceChange, HostChange
 from multicast_harness._internal.replica.linux_states import LinuxStates, Section
 from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.site.changes import HostCommands, SwitchCommands
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.testing.scenario_data import (
     BlockList,
     OneLine,
@@ -29,8 +35,8 @@ from multicast_harness._internal.testing.scenario_data import (
 )
 from multicast_harness._internal.testing.trial import duration
 from ..presentation.content import CaseReport
-from ..proposals import ChosenFix
-from ..regression import MARK, NoScenarioError
+from ..proposals import ChosenFix, Proposal
+from ..regression import MARK, NoScenarioError, fixed_causes
 from .description import describe_replica, describe_run
 
 _BULK = "# The remainder is the recorded state of the hosts, and the differences from the real site."
@@ -79,18 +85,40 @@ def _restored_fault(investigation: Investigation, report: CaseReport, fix: Chose
     """Return the scenario for a cause in the recorded state. Raises NoScenarioError."""
     is_reproduced = report.replica is not None and report.replica.status.is_match
     is_verified = is_reproduced and investigation.findings.is_verified
-    others = [part.fix.text for part in fix.parts if part.fix.tested_in != "replica"]
+    others = [part for part in fix.parts if part.fix.tested_in != "replica"]
     if len(others) == len(fix.parts) or not is_verified:
         raise NoScenarioError("no fix for the diagnosed cause was verified in the replica")
     daemon = investigation.daemon
-    about_fix = " ".join((f"{fix.report.text}.", *(f"Not in this variant: {text}." for text in others)))
+    about_fix = f"{fix.report.text}."
+    added: list[HostChange] = []
+    for part in others:
+        added += _as_host_changes(part, investigation)
     if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
-        sections = _cluster(daemon.fault, daemon.fix, about_fix)
+        whole_fix = replace(daemon.fix, changes=(*daemon.fix.changes, *added))
+        sections = _cluster(daemon.fault, whole_fix, about_fix)
+        if added:  # The experiments have not run these changes.
+            _check(sections, investigation.backend, [FIX])
     else:
-        sections = _stream(investigation, about_fix)
-    sections["scenario"] = f"Regression test: {report.causes[0].title}"
+        sections = _stream(investigation, about_fix, added)
+    sections["scenario"] = f"Regression test: {fixed_causes(fix) or report.causes[0].title}"
     sections["source"] = "mcast diagnose; the fault was found in a replica"
     return sections
+
+
+def _as_host_changes(part: Proposal, investigation: Investigation) -> list[HostChange]:
+    """Return a part of the fix that the replica did not find as changes to it. Raises NoScenarioError."""
+    edits = part.commands or part.fix.change.edits
+    is_on_switches = all(isinstance(edit, SwitchCommands) for edit in edits)
+    if edits and is_on_switches and part.moves and investigation.replica.network.imported is not None:
+        return [(edits[0].device, DeviceChange(on_switch=move)) for move in part.moves]
+    changes = []
+    for edit in edits:
+        host = match_device_name(edit.device, [host.name for host in investigation.replica.hosts])
+        if not host or not isinstance(edit, HostCommands):
+            raise NoScenarioError(f"the replica cannot apply this part of the fix: {part.fix.text}")
+        commands = tuple(command(*shlex.split(line)) for line in edit.commands)
+        changes.append((host, DeviceChange(commands=commands)))
+    return changes
 
 
 def _without_empty(section: Mapping[str, object]) -> Section:
@@ -104,7 +132,7 @@ def _cluster(fault: FaultRun, fix: FixRun, about_fix: str) -> Section:
     sections = scenario.sections(fix.changes, restarts=is_restarted)
     symptoms = passing_expectations(sections, FAULT, list(_symptoms(fault)), fault.records)
     if not symptoms:
-        symptoms = passing_expectations(sections, FAULT, list(_stalls(fault)), fault.records)
+        symptoms = passing_expectations(sections, FAULT, list(_disturbances(fault)), fault.records)[:1]
     if not symptoms:
         raise NoScenarioError(f"no expectation can express the symptom: {describe_run(fault)}")
 
@@ -141,7 +169,7 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
         has_partial_ring = any(len(members) < symptom.size for members in rings.values())
         if is_steady and has_partial_ring:
             yield OneLine(at_end, ring=rings)
-        else:
+        elif _is_always_split(run):
             yield at_end | {"ring": "split"}
         if any(symptom.links.values()):
             yield at_end | {"links": "down"}
@@ -149,15 +177,20 @@ def _symptoms(run: FaultRun) -> Iterator[Section]:
         yield at_end | {"device_vote": "missing"}
 
 
-def _stalls(run: FaultRun) -> Iterator[Section]:
-    """Yield the expectations that could describe a ring that is complete at the end, but has stalled."""
-    period = {
-        "cluster": CLUSTER,
-        "at": duration(run.scenario.observed_s),
-        "since": duration(run.scenario.effect_s),
-    }
-    yield OneLine(period, new_rings={"at_least": 1})
+def _is_always_split(run: FaultRun) -> bool:
+    """Return whether any node lacked a member throughout the fault, and not only at its end."""
+    size = run.health.symptom.size
+    return any(all(view.count != size for view in views) for views in run.health.views.values())
+
+
+def _disturbances(run: FaultRun) -> Iterator[Section]:
+    """Yield the expectations for a ring that stalls or keeps re-forming, the most reproducible first."""
+    at_end = {"cluster": CLUSTER, "at": duration(run.scenario.observed_s)}
+    period = at_end | {"since": duration(run.scenario.effect_s)}
     yield OneLine(period, longest_pause={"at_least": _MIN_PAUSE})
+    yield OneLine(period, new_rings={"at_least": 1})
+    if run.health.symptom.stopped:
+        yield OneLine(at_end, ring="split")
 
 
 def passing_expectations(
@@ -181,7 +214,7 @@ def passing_expectations(
     return passing
 
 
-def _stream(investigation: Investigation, about_fix: str) -> Section:
+def _stream(investigation: Investigation, about_fix: str, added: Sequence[HostChange]) -> Section:
     """Return a scenario that sends a stream along a lost multicast path, after running it."""
     replica, findings = investigation.replica, investigation.findings
     path = _path_to_check(investigation)
@@ -197,7 +230,7 @@ def _stream(investigation: Investigation, about_fix: str) -> Section:
     fix = {
         "role": FIX,
         "about": about_fix,
-        "network": variant_changes(network, states.network(findings.changes, "fixed")),
+        "network": variant_changes(network, states.network((*findings.changes, *added), "fixed")),
         "expect": [delivery | {"result": "all"}],
     }
     sections: Section = {
@@ -210,7 +243,7 @@ def _stream(investigation: Investigation, about_fix: str) -> Section:
         "variants": {FAULT: fault, FIX: fix},
         "linux_states": states.blocks,
     }
-    _check(sections, investigation.backend)
+    _check(sections, investigation.backend, [FAULT, FIX])
     return sections
 
 
@@ -245,13 +278,13 @@ def _stream_traffic(investigation: Investigation, path: TrafficPath) -> Section:
     }
 
 
-def _check(sections: Section, backend: str) -> None:
-    """Raise NoScenarioError unless both variants pass."""
+def _check(sections: Section, backend: str, variants: Sequence[str]) -> None:
+    """Raise NoScenarioError unless the variants pass."""
     with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder, Runs() as runs:
-        for variant in (FAULT, FIX):
+        for variant in variants:
             plan = plan_of(sections, variant, Path(folder))
             runs.submit(variant, RunRequest(plan=plan, backend=backend, parent=Path(folder)))
-        for variant in (FAULT, FIX):
+        for variant in variants:
             outcome = runs.wait(variant)
             if outcome.exit_code is not ExitCode.PASSED:
                 problem = outcome.error or "its expectations are not met"

@@ -148,7 +148,10 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
             firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
         else:
             of_network.append(argv)
-    if not of_network or restore_running_state(files, edit.device, of_network, undo):
+    if not of_network:
         return ""
+    if live := restore_running_state(files, edit.device, of_network, undo):
+        summary = f"run `{'; '.join(live)}` on {edit.device}, whose files need no edit"
+        return summary if of_network == commands else ""
     changed = patch_network(files, edit.device, of_network, undo)
     return describe_settings(changed, edit.device) if of_network == commands else ""

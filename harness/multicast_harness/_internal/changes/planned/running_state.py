@@ -22,19 +22,20 @@ from .network_settings import Argv
 
 def restore_running_state(
     files: PlannedFiles, host: str, commands: Sequence[Argv], undo: Sequence[Argv]
-) -> bool:
-    """Add commands to a fix if the host's files need no edit for them, and return whether that is so.
+) -> list[str]:
+    """Add commands to a fix, together with those that restore the dependent settings, and return them all.
 
+    Return an empty list and add nothing if the host's files must be edited.
     Raises NoPatchError, and InputFileError if the effect of a command is unknown.
     """
     original = PlannedFiles(files.site)
     collected = [member for member in original.of_host(host) if member.snapshot is not None]
     settings = [argv for argv in commands if tuple(argv[:3]) != ("ip", "rule", "del")]
     if not collected or patch_network(original, host, settings, undo):
-        return False
+        return []
     configuration = configured_network(original, host)
     if any(_is_reverted_at_boot(argv, configuration) for argv in commands):
-        return False
+        return []
     network = recorded_network(collected, files.site.parser.output)
     before = network.state
     lines = [shlex.join(argv) for argv in commands]
@@ -43,7 +44,7 @@ def restore_running_state(
     lines += _lost_vlans(device, before, after)
     lines += _lost_routes(device, before, after)
     files.add_live_commands(host, LIVE_NETWORK, lines)
-    return True
+    return lines
 
 
 def _is_reverted_at_boot(argv: Argv, configuration: Configuration) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Container, Iterator
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import (
+    ConfiguredInterface,
     CorosyncSettings,
     CorosyncUnreachable,
     RouteTable,
@@ -19,6 +20,7 @@ from ..fact_index import FactIndex
 from ..topics.hosts.configured_state import deviations
 from ..topics.hosts.host_paths import ClusterPath, Health, cluster_paths, is_stopped
 from ..topics.hosts.host_state import HostState, host_states
+from .settled import is_recorded_as_working
 
 _MAX_LISTED = 3
 _OFF_PATH = "which the cluster does not appear to use"
@@ -40,6 +42,9 @@ def host_gaps(case: FactIndex, located: Container[str], cited: Container[Fact]) 
                 unused[name] = None
             elif paths and name not in failing and not affects_working_link:
                 yield Gap(kind=GapKind.NOT_CHECKED, reason="spare bridge ports on links that work")
+            elif isinstance(fact, ConfiguredInterface) and case.derived(is_recorded_as_working):
+                text = f"{reason}; the cluster works in this state, but a reboot or a reload changes it"
+                yield Gap(kind=GapKind.GUESS, reason=text, at=fact.at)
             elif fact not in cited and not (paths and host.name in located):
                 yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=fact.at)
         if unused:

@@ -62,7 +62,7 @@ from .progress import DraftProgress, named_switches
 from .querier_hosts import find_querier_bridges
 from .quorum_server import place_server
 from .reimport.earlier_cabling import carried_over, node_cables
-from .switches.assumptions import DraftSwitches, switch_assumptions
+from .switches.assumptions import switch_assumptions
 from .switches.connected import ConnectedSwitches
 from .switches.settings import vlan_settings
 from .switches.spanning_tree import LOOP_REASON, TreeTranscriber
@@ -370,7 +370,7 @@ class _Placement:
             vlans={placed.network.nic: placed.vlan for placed in self._placed},
         )
 
-    def outline(self, drafted: Draft, site: DraftSwitches) -> Draft:
+    def outline(self, drafted: Draft, site: DraftProgress) -> Draft:
         """Return a simplified copy of a draft, in which the nodes, links and host bridges have no
         port names.
         """
@@ -392,7 +392,7 @@ class _Placement:
             links=(*joined, *(link for _, _, link in placed if link is not None)),
         )
 
-    def _by_neighbour(self, switch: DraftSwitch, there: Neighbours, site: DraftSwitches) -> DraftSwitch:
+    def _by_neighbour(self, switch: DraftSwitch, there: Neighbours, site: DraftProgress) -> DraftSwitch:
         """Return a switch whose per-port settings in the cluster's VLAN name neighbours instead of ports."""
         if not there:
             return switch

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
+from multicast_harness._internal.ingest.live_commands import routing_deletions
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host, PolicyRoute
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Bridge, Port, Settings, State
@@ -52,6 +53,7 @@ class _TableBuilder:
             links=self._links,
             routes=tuple(dict.fromkeys(self._routes())),
             setup=self._host.recorded.commands,
+            deletions=tuple(routing_deletions(self._host.files)),
             vswitch=self._vswitch(),
         )
 

@@ -62,12 +62,14 @@ class LinkTable:
 
     ``links`` holds the kernel's interfaces, each after its parent. ``routes`` holds the arguments of the
     ``ip route`` commands. ``setup`` holds the commands that run once when an interface is first used, and
-    those that run once for the whole host under an empty name.
+    those that run once for the whole host under an empty name. ``deletions`` holds the commands with
+    which a fix has deleted recorded routing rules and rejecting routes.
     """
 
     links: Mapping[str, ReplicaLink] = field(default_factory=dict)
     routes: tuple[tuple[str, ...], ...] = ()
     setup: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
+    deletions: tuple[str, ...] = ()
     vswitch: VswitchTable = field(default_factory=VswitchTable)
 
     def with_links_down(self, names: Collection[str]) -> LinkTable:
@@ -104,6 +106,9 @@ class _Reconciler:
     def commands(self) -> Iterator[LinuxCommand]:
         if WHOLE_HOST not in self._old.setup:  # The commands for the whole host have not run yet.
             yield from self._new.setup.get(WHOLE_HOST, ())
+        if self._old.deletions != self._new.deletions:
+            yield from (command(*line.replace(" del ", " add ", 1).split()) for line in self._old.deletions)
+            yield from (command(*line.split()) for line in self._new.deletions)
         yield from self._removals()
 
         # Each stage covers all interfaces, so that a master exists before any port is attached to it.

@@ -19,6 +19,7 @@ from multicast_harness._internal.facts import ClusterSeen, Fact, Pinged, TotemSe
 from multicast_harness._internal.facts.event_kinds import EventKind
 from multicast_harness._internal.facts.hosts import (
     BacklogCounters,
+    ConfiguredInterface,
     CorosyncSettings,
     ErrorKind,
     InterfaceCounters,
@@ -77,6 +78,8 @@ def find_mtu_differences(case: FactIndex) -> Iterator[Graded]:
     for paths in subnets.values():
         counts = Counter(path.stack[0].mtu or 0 for path in paths)
         usual = max(counts, key=lambda mtu: (counts[mtu], mtu == 1500, mtu))
+        if (configured := _agreed_mtu(paths)) in counts:
+            usual = configured
         peers = [path for path in paths if path.stack[0].mtu == usual]
         # Only kronosnet adapts its packets to the MTU. Those of the other transports may fit every interface.
         is_fixed = case.traffic.transport in {"udp", "udpu"} and bool(case.all(TotemSettings))
@@ -92,6 +95,15 @@ def find_mtu_differences(case: FactIndex) -> Iterator[Graded]:
                 )
                 facts = (top, *(peer.stack[0] for peer in peers))
                 yield weight, _wrong_mtu(path, text, facts, top.name, usual)
+
+
+def _agreed_mtu(paths: list[ClusterPath]) -> int:
+    """Return the MTU that the files of all hosts specify for their ring interfaces, or else 0."""
+    mtus = set()
+    for path in paths:
+        configured = {fact.name: fact.mtu for fact in path.host.all(ConfiguredInterface)}
+        mtus.add(configured.get(path.stack[0].name) or 0)
+    return mtus.pop() if len(mtus) == 1 else 0
 
 
 def netmtu(case: FactIndex) -> int:

@@ -107,10 +107,12 @@ def _filtered_interfaces(interfaces: Mapping[str, Interface]) -> list[str]:
 def _without_guests(state: HostState) -> dict[str, Interface]:
     """Remove the loopback interface, and the guest interfaces, which appear and disappear with the guests."""
     used: set[str] = set()
+    has_card = any(state.is_free_card(interface) for interface in state.interfaces.values())
     for interface in state.interfaces.values():
         if _addresses(interface):
             used.update(layer.name for layer in state.stack(interface))
-        if state.is_bridge(interface) and not is_for_guests(interface.name) and not state.uplinks(interface):
+        is_own_bridge = state.is_bridge(interface) and not is_for_guests(interface.name)
+        if is_own_bridge and not state.uplinks(interface) and not has_card:
             # In a container, the only uplink can be a veth that is named like a guest port.
             used.update(port.name for port in state.members(interface) if port.kind == "veth")
     kept = {}

@@ -76,10 +76,7 @@ def _is_isolated(way: Uplink) -> bool:
     if any(route.interface != way.interface and route.destination.prefixlen for route in device.routes):
         return False
     # A host that has no card to spare may run the other nodes as its guests.
-    for interface in device.network.interfaces.values():
-        if interface.kind in {"", "veth"} and not (interface.is_guest_port or interface.is_enabled):
-            return True
-    return False
+    return any(map(device.network.is_free_card, device.network.interfaces.values()))
 
 
 def _other_faults(
