@@ -1,5 +1,7 @@
 """The action, the written patch and the scenario's variant ``fix`` contain the same change."""
 
+import json
+import os
 import random
 import shutil
 from pathlib import Path
@@ -25,13 +27,17 @@ from multicast_harness._internal.site.changes import FilePatch, HostCommands, Si
 from multicast_harness._internal.testing.scenario_data import scenario_sections, variant_changes
 from multicast_harness._internal.testing.trial import TimedBatch
 
-from support.sites.collected_sites import NODES, corosync_conf, write_site
+from support.changes.labelled_edits.cases import make_case
+from support.changes.labelled_edits.sites import PLATFORMS
+from support.sites.collected_sites import DOWN, NODES, corosync_conf, listings, write_site
 from support.sites.layouts import LAYOUTS
-from support.sites.symptom_sites import Evidence, Fault, switch_file, write_case
+from support.sites.symptom_sites import PHASES, Evidence, Fault, switch_file, write_case
 from tests.model.diagnosis.generated_sites import NODE_FAULTS, UPLINK_FAULTS, generate
 
 pytestmark = pytest.mark.slow
 
+SEED = int(os.environ.get("ONE_FIX_SEED", "0"))
+"""Selects the generated sites, the faulty nodes and the times of the collections."""
 AMPLE_S = 3600
 INTERFACES = "etc/network/interfaces"
 
@@ -64,13 +70,13 @@ def settings(variant):
     return without_lines({key: sections[key] for key in ("network", "traffic")})
 
 
-def imported(site):
-    return settings(load_draft(without_guessed_snooping(import_site(site))))
+def imported(site, replays):
+    return settings(load_draft(without_guessed_snooping(import_site(site)), replays=replays))
 
 
 def variants(case):
     """Return the variants of the scenario. Without a symptom, none is written, so they are derived here."""
-    if case.simulation.shows_symptom or case.simulation.filtered:
+    if case.simulation.shows_symptom or case.simulation.filtered or case.simulation.replayed:
         scenario = load(Path("case.scenario.yaml"), text=case.as_scenario())
         return scenario.variant("fault"), scenario.variant("fix")
     fault = case.simulation.forecast.variant
@@ -86,7 +92,8 @@ def assert_one_fix(case):
     fault, fix = variants(case)
     change = variant_changes(settings(fault), settings(fix))
     assert change
-    assert change == variant_changes(imported(load_site(["old"])), imported(new))
+    replays = case.simulation.replayed is not None
+    assert change == variant_changes(imported(load_site(["old"]), replays), imported(new, replays))
 
     action = case.report.fix.text
     assert action in case.report.summary.action or case.report.distinguish
@@ -96,7 +103,7 @@ def assert_one_fix(case):
 
 
 def first_site_with(fault):
-    seeds = random.Random(fault).sample(range(10_000), 500)
+    seeds = random.Random(f"{fault} {SEED}").sample(range(10_000), 500)
     return next(site for site in map(generate, seeds) if site.fault == fault)
 
 
@@ -115,6 +122,62 @@ def test_observed_switch_fault_has_one_fix(fault):
     change = assert_one_fix(diagnose())
     assert "sw1" in change["network"]["switches"]
     assert "traffic" not in change
+
+
+@pytest.mark.parametrize("kind", ["igmp-dropped", "multicast-in-dropped", "multicast-out-dropped"])
+def test_observed_firewall_fault_has_one_fix(kind):
+    rng = random.Random(f"{kind} {SEED}")
+    fault = Fault(kind, rng.choice(NODES))
+    starved = rng.choice(sorted(receiver for _, receiver in fault.lost))
+    write_case(Path("old"), fault, Evidence(fault, rng.choice(PHASES), starved))
+    assert list(assert_one_fix(diagnose())["network"]["nodes"]) == [f"n{fault.node}"]
+
+
+@pytest.mark.parametrize("draw", range(4))
+def test_generated_harmful_edit_has_one_fix(draw):
+    """Use the first edit that breaks the cluster in the model, and whose fix can be written."""
+    platform = random.Random(SEED).sample(sorted(PLATFORMS), 4)[draw]
+    for number in range(0, 40, 2):
+        shutil.rmtree("old", ignore_errors=True)
+        write_files({name: text for name, text in make_case(SEED, platform, number).new.items() if text})
+        case = diagnose()
+        forecast = case.simulation.forecast
+        if (
+            forecast
+            and forecast.failure
+            and case.fix
+            and not (case.change.obstacles or case.report.fix.remaining)
+        ):
+            break
+    assert_one_fix(case)
+
+
+def test_card_that_is_down_only_in_the_running_state_has_one_fix():
+    outputs = listings(3)
+    links = json.loads(outputs["ip -j address show"])
+    links[1]["flags"] = DOWN
+    outputs["ip -j address show"] = outputs["ip -j -d -s -s link show"] = json.dumps(links)
+    write_site(Path("old"), [(1, 2), (3,)], {3: outputs})
+    assert assert_one_fix(diagnose()) == {"network": {"nodes": {"n3": {"port": None}}}}
+    assert Path("new/n3/running-network.commands").read_text() == "ip link set eth1 up\n"
+
+
+def test_differing_cluster_file_has_one_fix():
+    own = corosync_conf().replace(" version: 2\n", " version: 2\n interface {\n  mcastport: 5407\n }\n")
+    write_site(Path("old"), [(1, 2), (3,)], {3: {"/etc/corosync/corosync.conf": own}})
+    assert assert_one_fix(diagnose())["traffic"]["ring"]["except"] is None
+
+
+def test_absent_node_is_off_in_both_variants_despite_an_icmp_limit():
+    rules = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p icmp -m limit --limit 5/sec -j ACCEPT\n"
+    rules += "-A INPUT -p udp --dport 5405 -j DROP\nCOMMIT\n"
+    overrides = {1: {"ip neighbour show": "10.0.0.3 dev eth1 FAILED\n"}, 2: {"iptables-save -c": rules}}
+    write_site(Path("old"), [(1,), (2,)], overrides)
+    case = diagnose()
+    assert case.simulation.shows_symptom
+    assert list(assert_one_fix(case)["network"]["nodes"]) == ["n2"]
+    for variant in variants(case):
+        assert [step.shutdown for step in variant.scenario.timeline] == ["n3"]
 
 
 def test_scenario_has_the_transport_that_the_patch_writes():

@@ -7,7 +7,6 @@ from collections.abc import Container, Iterator
 from multicast_harness._internal.facts import Fact
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import (
-    ConfiguredInterface,
     CorosyncSettings,
     CorosyncUnreachable,
     RouteTable,
@@ -17,7 +16,7 @@ from multicast_harness._internal.facts.traffic import CorosyncVersion
 from multicast_harness._internal.site.hosts import TUNNELS
 from ..corosync_settings import unloaded_settings
 from ..fact_index import FactIndex
-from ..topics.hosts.configured_state import deviations
+from ..topics.hosts.configured_state import Deviation, deviations
 from ..topics.hosts.host_paths import ClusterPath, Health, cluster_paths, is_stopped
 from ..topics.hosts.host_state import HostState, host_states
 from .settled import is_recorded_as_working
@@ -42,11 +41,9 @@ def host_gaps(case: FactIndex, located: Container[str], cited: Container[Fact]) 
                 unused[name] = None
             elif paths and name not in failing and not affects_working_link:
                 yield Gap(kind=GapKind.NOT_CHECKED, reason="spare bridge ports on links that work")
-            elif isinstance(fact, ConfiguredInterface) and case.derived(is_recorded_as_working):
-                text = f"{reason}; the cluster works in this state, but a reboot or a reload changes it"
-                yield Gap(kind=GapKind.GUESS, reason=text, at=fact.at)
             elif fact not in cited and not (paths and host.name in located):
                 yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=fact.at)
+        yield from _settled_deviations(case, host)
         if unused:
             names = join_names(unused) + (f" on {host.name}" if host.name else "")
             yield Gap(kind=GapKind.NOT_CHECKED, reason=f"the abnormal state of {names}, {_OFF_PATH}")
@@ -63,6 +60,18 @@ def host_gaps(case: FactIndex, located: Container[str], cited: Container[Fact]) 
             yield Gap(kind=GapKind.NOT_CHECKED, reason=reason)
         for subject in _unchecked(host, paths):
             yield Gap(kind=GapKind.NOT_CHECKED, reason=subject)
+
+
+def _is_settled(case: FactIndex, deviation: Deviation) -> bool:
+    """Return whether only an MTU differs from the files of a working cluster. The rules compare the peers."""
+    return deviation.is_mtu and case.derived(is_recorded_as_working)
+
+
+def _settled_deviations(case: FactIndex, host: HostState) -> Iterator[Gap]:
+    for deviation in case.derived(deviations):
+        if deviation.host is host and _is_settled(case, deviation):
+            reason = f"{deviation.finding.text}; the cluster works, but a reboot can change this MTU"
+            yield Gap(kind=GapKind.GUESS, reason=reason, at=deviation.configured.at)
 
 
 def _guessed_guests(case: FactIndex, host: HostState, paths: list[ClusterPath]) -> Iterator[str]:
@@ -104,7 +113,7 @@ def _all_anomalies(
     if case.traffic.uses_multicast is not False:
         yield from ((*anomaly, True) for anomaly in _multicast_anomalies(host))
     for deviation in case.derived(deviations):
-        if deviation.host is host:
+        if deviation.host is host and not _is_settled(case, deviation):
             yield deviation.configured.name, deviation.configured, deviation.finding.text, True
 
 

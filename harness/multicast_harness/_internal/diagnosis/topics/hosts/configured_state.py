@@ -21,6 +21,8 @@ from .host_paths import cluster_paths
 from .host_state import HostState, host_states
 from .identities import renamed_adapters, unused_adapters
 
+_MTU = "the MTU"
+
 
 class Part(Enum):
     """The part of a configuration that the running state lacks."""
@@ -44,6 +46,7 @@ class Deviation:
     """Whether the interface cannot carry any traffic as a result."""
     adapter: str = ""
     """The configured name of the adapter that is missing or unused."""
+    is_mtu: bool = False
 
 
 def deviations(case: FactIndex) -> list[Deviation]:
@@ -152,7 +155,7 @@ class _Comparison:
         yield from self._missing_addresses(running)
         for setting, own, wanted in self._differing_settings(running):
             problem = f"has {setting} {own}, but is configured with {setting} {wanted}"
-            yield self._deviation(Part.SETTING, problem, running)
+            yield replace(self._deviation(Part.SETTING, problem, running), is_mtu=setting == _MTU)
 
     def _find(self, name: str) -> Interface | None:
         others = (link for link in self._host.interfaces.values() if name in link.altnames)
@@ -208,7 +211,7 @@ class _Comparison:
         configured = self._configured
         # A bond sets the MTU of its members.
         if configured.mtu and running.mtu not in {None, configured.mtu} and "SLAVE" not in running.flags:
-            yield "the MTU", running.mtu, configured.mtu
+            yield _MTU, running.mtu, configured.mtu
         # Without ``ip -d``, there are no options, and the VLAN is guessed from the name.
         if configured.vlan and running.options and running.vlan not in {None, configured.vlan}:
             yield "the VLAN", running.vlan, configured.vlan
