@@ -14,6 +14,7 @@ from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
 from ..errors import HarnessError
 from ..facts.hosts import Interface
 from ..health.observation import observe
+from ..ingest.live_commands import LIVE_NETWORK
 from ..ingest.load import Site
 from ..site.changes import START_COROSYNC, FilePatch, HostCommands, SwitchCommands
 from ..text import join_names
@@ -90,7 +91,7 @@ def _search(
         proposals += configured_faults.host_proposals(needs, reading)
         proposals += configured_faults.trunk_proposals(reading)
         proposals += peer_fix.peer_proposals(needs)
-    selection = ranking.extend(Selection(), proposals)
+    selection = ranking.extend(_live_repair(diagnosed, ranking), proposals)
     selection = ranking.extend(_add_remedies(selection, diagnosed, ranking), proposals)
     further = configured_faults.further_proposals(needs, simulation, reading)
     while ranking.leaves_needs(selection) and (proposal := next(further, None)):
@@ -104,6 +105,16 @@ def _search(
         if extended.is_usable and not any(need.name == _FIRST_LINK for need in extended.effect.unmet):
             return extended
     return selection
+
+
+def _live_repair(diagnosed: Sequence[Proposal], ranking: Ranking) -> Selection:
+    """Return the replica's fix if it corrects the running state, or else an empty selection.
+
+    The needs are evaluated on the files, so they would prefer a smaller fix that leaves such a fault.
+    """
+    tested = ranking.evaluate([proposal for proposal in diagnosed if proposal.fix.tested_in == "replica"])
+    is_live = any(isinstance(edit, FilePatch) and edit.path == LIVE_NETWORK for edit in tested.change.edits)
+    return tested if is_live and tested.is_usable else Selection()
 
 
 def _add_remedies(selection: Selection, remedies: Sequence[Proposal], ranking: Ranking) -> Selection:

@@ -44,7 +44,7 @@ def causes_to_fix(reading: Reading) -> list[Cause]:
     if not reading.faults:
         return []
     first = reading.faults[0]
-    causes = [first, *(cause for cause in reading.assessment.faults if cause.key != first.key)]
+    causes = [first, *(cause for cause in reading.assessment.faults if cause != first)]
     return [cause for cause in causes if cause.commands != (START_COROSYNC,)] or causes
 
 

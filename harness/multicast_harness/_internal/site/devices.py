@@ -448,6 +448,8 @@ class Device(Groups):
     """The static routes and default gateways of a host."""
     rule_sources: dict[int, list[str]] = field(default_factory=dict, compare=False, repr=False)
     """The source prefixes of a host's recorded routing rules, by line number. "" matches any source."""
+    rejected: dict[int, tuple[str, int]] = field(default_factory=dict, compare=False, repr=False)
+    """The prefix that a recorded route or rule rejects, and the prefix length that overrides it, by line."""
     zones: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
     """The firewalld zones that the connection profiles of a host specify, by interface."""
     start_classes: dict[str, set[str]] = field(default_factory=dict, compare=False, repr=False)

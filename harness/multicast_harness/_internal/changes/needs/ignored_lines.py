@@ -159,6 +159,8 @@ def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[Ig
         subject = assumption.parameter("subject")
         if subject == "stock-include" or (subject == "zone" and has_zones):
             continue
+        if line.number in configuration.device.rejected:
+            continue  # The route lookup evaluates this line.
         rules = [option_effects.rule_for(clause.text) for clause in configuration.ledger.clauses(line)]
         if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
             continue  # Such a setting cannot remove a path.

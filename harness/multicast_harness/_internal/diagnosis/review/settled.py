@@ -35,7 +35,6 @@ from ..topics.ports.port_findings import used_ports
 from .health import is_undisturbed
 
 _UNMATCHED = "link-layer firewall rules that cannot match the cluster's traffic"
-_UNPRIVILEGED_PORTS = range(1024, 65536)
 _Values = dict[Field, Collection[int | str]]
 
 
@@ -180,6 +179,6 @@ def _known_fields(flow: HostFlow) -> _Values:
         (Field.SOURCE_PORT, flow.source_port),
         (Field.DESTINATION_PORT, flow.destination_port),
     ):
-        if port is not None:
-            values[field] = _UNPRIVILEGED_PORTS if port == EPHEMERAL_PORT else (port,)
+        if port is not None and port != EPHEMERAL_PORT:
+            values[field] = (port,)
     return values

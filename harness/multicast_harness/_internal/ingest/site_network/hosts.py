@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import cached_property
-from ipaddress import IPv4Interface, IPv6Interface, ip_interface
+from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
 from typing import NamedTuple
 
 from multicast_harness._internal.net.wire.membership import Address
@@ -246,6 +246,9 @@ class Host:
         if not matching:
             return None
         best = min(matching, key=lambda route: (-route.destination.prefixlen, route.metric))
+        for prefix, length in self.device.rejected.values():
+            if destination in ip_network(prefix) and best.destination.prefixlen < length:
+                return None
         target = best.gateway or destination
         sources = [
             own.value

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from multicast_harness._internal.changes.change_check.line_diff import SettingChange
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
+from multicast_harness._internal.ingest.live_commands import routing_deletions
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.site.attachments import OVS
@@ -102,7 +103,11 @@ def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host)
             incomplete.add(name)
 
     applied = []
+    deleted_lines = before.device.rejected if any(routing_deletions(after.files)) else {}
     for change in changes:
+        if change.kind == "removed" and change.setting.line.number in deleted_lines:
+            applied.append(change)
+            continue
         subjects = change.setting.subjects
         concerns_built_interface = any(name in built for name in subjects)
         concerns_omitted_change = any(name in incomplete for name in subjects)

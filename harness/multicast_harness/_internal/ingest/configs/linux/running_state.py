@@ -45,6 +45,8 @@ _USED, _UNKNOWN = LineStatus.USED, LineStatus.NOT_UNDERSTOOD
 _KINDS = {kind.value: kind for kind in Kind}
 _PLAIN_KINDS = frozenset({"", "veth", "tun", "dummy"})
 SHAPERS = frozenset({"netem", "tbf", "htb", "hfsc", "cake", "blackhole", "plug", "ingress", "clsact"})
+_REJECTING = frozenset({"blackhole", "unreachable", "prohibit"})
+_MAIN_PRIORITY = 32766
 _HOST_SYSCTLS = {"igmp_max_memberships": "net.ipv4", "bridge-nf-call-iptables": "net.bridge"}
 _INTERFACE_SYSCTLS = frozenset({"rp_filter", "force_igmp_version"})
 
@@ -157,6 +159,7 @@ class _Builder:
             self._add_membership(interface)
         self._add_vlans()
         self._add_routes()
+        self._add_rejections()
         self._add_groups_and_queues()
         self._add_sysctls()
 
@@ -287,10 +290,31 @@ class _Builder:
                 note = "the route to this subnet is missing, which is not modelled"
                 self._write(f"ip route del {network} dev {name}", name, status=_UNKNOWN, note=note)
         for rule in self._state.all(RoutingRule):
-            command = f"ip rule add priority {rule.priority}"
+            command = _rule_command(rule)
             self._write(command, status=_UNKNOWN)
             if line := self._lines.get(command):  # Rules with the same priority share a line.
                 self._host.device.rule_sources.setdefault(line.number, []).append(rule.source)
+
+    def _add_rejections(self) -> None:
+        """Store the destinations that are certainly rejected. Any other rule may bypass the later entries."""
+        for rule in sorted(self._state.all(RoutingRule), key=lambda rule: rule.priority):
+            if rule.priority >= _MAIN_PRIORITY:
+                break
+            if rule.action not in _REJECTING or rule.source or rule.is_conditional or not rule.destination:
+                return
+            self._reject(
+                _rule_command(rule), rule.destination, ip_network(rule.destination).max_prefixlen + 1
+            )
+        for table in self._state.all(RouteTable):
+            for entry in table.routes:
+                if entry.kind in _REJECTING and entry.table == "main":
+                    self._reject(
+                        _route_command(entry), entry.destination, ip_network(entry.destination).prefixlen
+                    )
+
+    def _reject(self, command: str, prefix: str, overriding_length: int) -> None:
+        if line := self._lines.get(command):
+            self._host.device.rejected[line.number] = prefix, overriding_length
 
     def _store_route(self, entry: Route) -> LineStatus:
         self._add_route(entry)
@@ -332,6 +356,10 @@ class _Builder:
                 continue
             if self._write(f"sysctl {key}={setting.value}"):
                 self._host.device.kernel[key] = setting.value
+
+
+def _rule_command(rule: RoutingRule) -> str:
+    return f"ip rule add priority {rule.priority}"
 
 
 def _route_command(entry: Route) -> str:

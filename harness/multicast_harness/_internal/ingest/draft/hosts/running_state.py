@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.names import match_device_name
 from ..model import Draft, DraftNode
 from .path import HostPath
-from .uplinks import Uplink, uplink_at
+from .uplinks import Uplink, ipv4_addresses, uplink_at
 
 _MEMBERSHIPS = "net.ipv4.igmp_max_memberships"
 _DEFAULT_MEMBERSHIPS = 20
@@ -73,8 +73,12 @@ def _is_isolated(way: Uplink) -> bool:
     device = way.host.device
     if way.bridge is None or device.network.uplinks(device.network.interfaces[way.bridge.name]):
         return False
-    if any(route.interface != way.interface and route.destination.prefixlen for route in device.routes):
-        return False
+    subnets = [own.network for _, own in ipv4_addresses(device) if str(own.ip) == way.address]
+    for route in device.routes:
+        is_detour = route.interface != way.interface and route.destination.prefixlen
+        # The peers of an address without a subnet can be behind any route.
+        if is_detour and any(net.num_addresses == 1 or route.destination.overlaps(net) for net in subnets):
+            return False
     # A host that has no card to spare may run the other nodes as its guests.
     return any(map(device.network.is_free_card, device.network.interfaces.values()))
 
