@@ -7,7 +7,7 @@ from multicast_harness._internal.case.reading import apply_rules
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
 
-from support.sites.collected_sites import NODES, write_site
+from support.sites.collected_sites import INTERFACES, NODES, interfaces_file, write_site
 
 JOURNAL = "journalctl -u corosync"
 PASSED, UNVERIFIED = ExitCode.PASSED, ExitCode.UNVERIFIED
@@ -41,6 +41,15 @@ def netdev(rule, device="eth1"):
     return {"nft list ruleset": f"table netdev edge {{\n\tchain in {{\n\t\t{chain}\n\t\t{rule}\n\t}}\n}}\n"}
 
 
+def ebtables(port):
+    chain = "\tchain FORWARD {\n\t\ttype filter hook forward priority filter; policy accept;\n"
+    rule = f"-A FORWARD -p IPv4 --ip-proto udp --ip-dport {port} -j DROP"
+    return {
+        "ebtables-nft-save": f"*filter\n:FORWARD ACCEPT\n{rule}\n",
+        "nft list ruleset": f"table bridge filter {{\n{chain}\t\tudp dport {port} drop\n\t}}\n}}\n",
+    }
+
+
 def write_switch(folder, *, top="", on_nodes="", on_printer=""):
     text = f"version 15.2\nhostname sw1\nip igmp snooping querier\n{top}\nvlan 20\nvlan 30\n"
     text += "interface Vlan20\n ip address 10.0.0.254 255.255.255.0\n"
@@ -57,6 +66,10 @@ def write_switch(folder, *, top="", on_nodes="", on_printer=""):
         (netdev("tcp dport 23 drop"), "udp", PASSED),
         (netdev("ip saddr 192.0.2.0/24 ip protocol udp drop"), "udp", PASSED),
         (netdev("ip saddr 192.0.2.0/24 drop"), "knet", PASSED),
+        (netdev("udp sport 67 drop"), "udp", PASSED),
+        (ebtables(67), "udp", PASSED),
+        (ebtables(5405), "udp", UNVERIFIED),
+        (ebtables(67) | {"nft list ruleset": ""}, "udp", UNVERIFIED),
         (netdev("drop", device="eth0"), "knet", PASSED),
         (netdev("ip saddr 192.0.2.0/24 drop"), "udp", UNVERIFIED),  # The querier can have any address.
         (netdev("ip saddr != 192.0.2.0/24 drop"), "knet", UNVERIFIED),
@@ -124,3 +137,11 @@ def test_block_list_is_an_assumption_unless_it_can_contain_a_querier(tmp_path, n
     listed = reading.assumptions if expected is PASSED else reading.unexplained
     assert reading.exit_code is expected
     assert rule in {entry.text for entry in listed}
+
+
+@pytest.mark.parametrize(("has_logs", "expected"), [(True, PASSED), (False, UNVERIFIED)])
+def test_unapplied_mtu_is_an_assumption_if_all_nodes_record_health(tmp_path, has_logs, expected):
+    reading = read(tmp_path, extra={INTERFACES: f"{interfaces_file(1)} mtu 9000\n"}, has_logs=has_logs)
+    listed = reading.assumptions if expected is PASSED else reading.unexplained
+    assert reading.exit_code is expected
+    assert any(entry.file.endswith(INTERFACES) for entry in listed)

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from ..assumptions import Assumption, AssumptionCode
 from ..facts import Fact
+from ..facts.firewall import FirewallRules
 from ..facts.flows import FlowSpecified
 from ..facts.gaps import GapKind
 from ..facts.identities import LearnedAddress
 from ..facts.log_context import LogContext
 from ..secrets import redact_lines
+from ..site.firewall import may_drop
 from ..site.flows import Flow
 from ..terminal import replace_unprintable
 from .bundles import STDIN, InputFileError, Inputs, Member, MemberKind
@@ -27,6 +29,7 @@ from .unused_corosync import UNUSED, bystander_files, unused_corosync_files
 
 LineKey = tuple[str, int]
 """The source and the number of an input line."""
+_EBTABLES = frozenset({("bridge", "filter"), ("bridge", "nat"), ("bridge", "broute")})
 _FORWARDING_TABLE = re.compile(r"bridge(?: -\w+)* fdb show")
 
 
@@ -107,6 +110,7 @@ def parse_members(
             problems.append(unreadable(member, error))
         else:
             readings.append(_as_applied(reading) if member in applied_files else reading)
+    readings = [_without_repeated_rules(reading, readings, members) for reading in readings]
     for member in inputs.kernel_state:
         if _FORWARDING_TABLE.fullmatch(member.command) and (table := _learned_addresses(member, parser)):
             members[member.name] = member
@@ -147,6 +151,24 @@ def _as_applied(reading: ParsedOutput) -> ParsedOutput:
         else:
             gaps.append(gap)
     return replace(reading, gaps=tuple(gaps))
+
+
+def _without_repeated_rules(
+    reading: ParsedOutput, readings: Sequence[ParsedOutput], members: Mapping[str, Member]
+) -> ParsedOutput:
+    """Remove the doubts about the rules of ebtables-nft if nft lists them too, in an evaluated form."""
+    member = members.get(reading.source)
+    if member is None or member.command != "ebtables-nft-save":
+        return reading
+    drops = 0
+    for other in readings:
+        for fact in other.facts:
+            if isinstance(fact, FirewallRules) and fact.where == member.host:
+                drops += sum(
+                    len(table.find(may_drop)) for table in fact.listing.tables if table.key in _EBTABLES
+                )
+    gaps = tuple(gap for gap in reading.gaps if gap.kind is not GapKind.IF_MATCHED)
+    return replace(reading, gaps=gaps) if drops >= len(reading.gaps) - len(gaps) else reading
 
 
 def _learned_addresses(member: Member, parser: FileParser) -> ParsedOutput | None:

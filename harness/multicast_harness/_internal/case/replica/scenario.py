@@ -113,7 +113,7 @@ def _as_host_changes(part: Proposal, investigation: Investigation) -> list[HostC
         return [(edits[0].device, DeviceChange(on_switch=move)) for move in part.moves]
     changes = []
     for edit in edits:
-        host = match_device_name(edit.device, [host.name for host in investigation.replica.hosts])
+        host = match_device_name(edit.device, investigation.replica.hosts)
         if not host or not isinstance(edit, HostCommands):
             raise NoScenarioError(f"the replica cannot apply this part of the fix: {part.fix.text}")
         commands = tuple(command(*shlex.split(line)) for line in edit.commands)

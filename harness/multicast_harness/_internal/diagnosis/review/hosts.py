@@ -43,7 +43,6 @@ def host_gaps(case: FactIndex, located: Container[str], cited: Container[Fact]) 
                 yield Gap(kind=GapKind.NOT_CHECKED, reason="spare bridge ports on links that work")
             elif fact not in cited and not (paths and host.name in located):
                 yield Gap(kind=GapKind.UNEXPLAINED, reason=reason, at=fact.at)
-        yield from _settled_deviations(case, host)
         if unused:
             names = join_names(unused) + (f" on {host.name}" if host.name else "")
             yield Gap(kind=GapKind.NOT_CHECKED, reason=f"the abnormal state of {names}, {_OFF_PATH}")
@@ -67,9 +66,10 @@ def _is_settled(case: FactIndex, deviation: Deviation) -> bool:
     return deviation.is_mtu and case.derived(is_recorded_as_working)
 
 
-def _settled_deviations(case: FactIndex, host: HostState) -> Iterator[Gap]:
+def settled_deviations(case: FactIndex) -> Iterator[Gap]:
+    """Yield an assumption for each difference from the files that cannot hide a present fault."""
     for deviation in case.derived(deviations):
-        if deviation.host is host and _is_settled(case, deviation):
+        if _is_settled(case, deviation):
             reason = f"{deviation.finding.text}; the cluster works, but a reboot can change this MTU"
             yield Gap(kind=GapKind.GUESS, reason=reason, at=deviation.configured.at)
 

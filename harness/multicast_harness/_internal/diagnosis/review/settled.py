@@ -177,7 +177,9 @@ def _known_fields(flow: HostFlow) -> _Values:
             values[field] = (int(ip_address(address)),)
     for field, port in (
         (Field.SOURCE_PORT, flow.source_port),
+        (Field.SOURCE_PORT_BYTES, flow.source_port),
         (Field.DESTINATION_PORT, flow.destination_port),
+        (Field.DESTINATION_PORT_BYTES, flow.destination_port),
     ):
         if port is not None and port != EPHEMERAL_PORT:
             values[field] = (port,)

@@ -40,7 +40,7 @@ from ..topics.vrrp.state import has_one_master
 from .degradation import degradation_gaps
 from .flows import blocked_replies, describe_flow_guesses, unchecked_flow_subjects
 from .health import is_undisturbed, outdated_status, shows_all_members, shows_working_routers
-from .hosts import host_gaps
+from .hosts import host_gaps, settled_deviations
 from .incidents import timeline_gaps
 from .limits import guess_gaps, harmless_rate_limits, limit_gaps
 from .settled import settle
@@ -97,6 +97,7 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
     found += () if faults else find_contradictions(case)
     located = {site.host for cause in faults for site in cause.sites}
     found += host_gaps(case, located, {fact for cause in faults for fact in cited_facts(cause)})
+    guessed += settled_deviations(case)
     found += degradation_gaps(case, faults)
     found += () if faults else _possibly_new_risks(case, causes)
     return Review(
