@@ -53,7 +53,7 @@ class _TableBuilder:
             links=self._links,
             routes=tuple(dict.fromkeys(self._routes())),
             setup=self._host.recorded.commands,
-            deletions=tuple(routing_deletions(self._host.files)),
+            deletions=tuple(line for line in routing_deletions(self._host.files) if " rule " in line),
             vswitch=self._vswitch(),
         )
 
@@ -133,8 +133,16 @@ class _TableBuilder:
                 arguments.append("onlink")
             yield tuple(arguments)
         for policy_route in self._host.recorded.routes:
-            if self._is_usable(policy_route):
+            if self._is_usable(policy_route) and not self._is_deleted(policy_route):
                 yield policy_route.arguments
+
+    def _is_deleted(self, route: PolicyRoute) -> bool:
+        """Return whether a fix has deleted a recorded route with this type and destination."""
+        deletion = ["ip", "route", "del", *(word.removesuffix("/32") for word in route.arguments[:2])]
+        for line in routing_deletions(self._host.files):
+            if [word.removesuffix("/32") for word in line.split()[:5]] == deletion:
+                return True
+        return False
 
     def _is_usable(self, route: PolicyRoute) -> bool:
         """Return whether the kernel accepts a recorded route in this version of the host."""

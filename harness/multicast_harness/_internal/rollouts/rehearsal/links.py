@@ -63,7 +63,7 @@ class LinkTable:
     ``links`` holds the kernel's interfaces, each after its parent. ``routes`` holds the arguments of the
     ``ip route`` commands. ``setup`` holds the commands that run once when an interface is first used, and
     those that run once for the whole host under an empty name. ``deletions`` holds the commands with
-    which a fix has deleted recorded routing rules and rejecting routes.
+    which a fix has deleted recorded routing rules.
     """
 
     links: Mapping[str, ReplicaLink] = field(default_factory=dict)
