@@ -5,11 +5,14 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
 from multicast_harness import diagnose_case
+from multicast_harness._internal.case.change import propose
+from multicast_harness._internal.case.regression import NoScenarioError
 from multicast_harness._internal.case.run import CaseInterrupt
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool
@@ -18,6 +21,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.replica import cluster_runs
 from multicast_harness._internal.replica.budget import Budget, OutOfTimeError
+from multicast_harness._internal.site.changes import HostCommands, ManualEdit
 
 pytestmark = [
     pytest.mark.lab,
@@ -104,6 +108,18 @@ def test_fix_is_not_verified_by_the_built_in_cluster_node(archives, monkeypatch)
     report = diagnose_case(archives / "corosync-rule", within_s=0).report
     assert report.replica.status == "reproduced"
     assert (report.fix.tested_in, report.fix.is_verified) == ("replica", False)
+
+
+def test_scenario_contains_the_whole_fix_or_is_not_written(archives):
+    case = diagnose_case(archives / "corosync-rule", within_s=0)
+
+    def with_part(edit):
+        return replace(case, fix=replace(case.fix, parts=(*case.fix.parts, propose("another part", [edit]))))
+
+    deletion = "ip route del blackhole 192.0.2.0/24"
+    assert deletion in with_part(HostCommands(device="n1", commands=(deletion,))).as_scenario()
+    with pytest.raises(NoScenarioError):
+        with_part(ManualEdit(device="n1", text="replace the cable")).as_scenario()
 
 
 def test_host_that_answers_no_arp_request_is_found_although_it_works_at_first(archives):
