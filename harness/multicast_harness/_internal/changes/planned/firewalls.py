@@ -10,6 +10,7 @@ from itertools import pairwise
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.ingest.edited_archives import find_changed_listing
+from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
 from multicast_harness._internal.ingest.rule_files import rule_files
 from multicast_harness._internal.site.firewall import parse_rule_lines
@@ -59,7 +60,9 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
         if text := with_inserted_rule(files.text(member), command):
             files.update(member, text, host)
             return
-    if find_changed_listing(files.of_host(host), command) is None:
+    # The absence of a rule file shows nothing if the archive lacks the host's other configuration too.
+    members = files.of_host(host)
+    if not network_files(members) or find_changed_listing(members, command) is None:
         raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
     files.add_live_commands(host, LIVE_FIREWALL, [command])
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterator, Sequence
-from ipaddress import ip_network
+from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
 from multicast_harness._internal.facts.hosts import RouteTable
@@ -77,7 +77,7 @@ def _lost_vlans(device: Device, before: HostState, after: HostState) -> Iterator
 
 def _lost_routes(device: Device, before: HostState, after: HostState) -> Iterator[str]:
     """Yield the commands that restore the IPv4 routes of each interface that comes up or gains an address."""
-    present = set()
+    present: set[IPv4Network | IPv6Network] = set()
     for table in after.all(RouteTable):
         present.update(ip_network(route.destination) for route in table.routes if route.table == "main")
     for route in device.routes:
