@@ -174,8 +174,20 @@ TARGETS = {
 _SET_FIELDS = {"src": Field.SOURCE, "dst": Field.DESTINATION}
 _PORT_FIELDS = {"--physdev-in": Field.IN_INTERFACE, "--physdev-out": Field.OUT_INTERFACE}
 _HEADER_FIELDS = {"mac": Field.SOURCE_MAC, "dscp": Field.DSCP}
+_LISTED_UNITS = {"": "sec", "s": "sec", "m": "min", "h": "hour", "d": "day"}
+_DEFAULT_BURST = ("--limit-burst", ("5",))
 _NOT_BRIDGED = {"--physdev-is-bridged": False}
 _USUAL_POLICIES = {"ipsec": False, "none": True}
+
+
+def _listed_limit(options: Sequence[Option]) -> Iterator[Option]:
+    """Yield the options of a limit as iptables lists them, so that a rule file equals its listing."""
+    for option in options:
+        if option.name == "--limit" and re.fullmatch(_RATE, option.values[0]):
+            count, _, unit = option.values[0].partition("/")
+            yield option._replace(values=(f"{count}/{_LISTED_UNITS[unit[:1]]}",))
+        elif (option.name, option.values) != _DEFAULT_BURST:
+            yield option
 
 
 def unknown_matches(extension: str, options: Sequence[Option]) -> Iterator[UnknownMatch]:
@@ -193,6 +205,8 @@ def unknown_matches(extension: str, options: Sequence[Option]) -> Iterator[Unkno
                 field=_PORT_FIELDS.get(option.name),
             )
         return
+    if extension == "limit":
+        options = list(_listed_limit(options))
     # The negation of a single option inverts the whole match.
     negated = len(options) == 1 and options[0].negated
     tokens = flatten([options[0]._replace(negated=False)] if negated else options)
