@@ -11,7 +11,13 @@ def matches(limit):
 
 @pytest.mark.parametrize(
     ("written", "is_equal"),
-    [("7", True), ("7/s", True), ("7/second --limit-burst 5", True), ("7/m", False), ("7 --limit-burst 6", False)],
+    [
+        ("7", True),
+        ("7/s", True),
+        ("7/second --limit-burst 5", True),
+        ("7/m", False),
+        ("7 --limit-burst 6", False),
+    ],
 )
 def test_only_the_spelling_of_a_limit_is_ignored(written, is_equal):
     assert (matches(written) == matches("7/sec")) is is_equal
