@@ -113,6 +113,9 @@ def _line_edits(line: str, key: SettingKey, value: object) -> Iterator[str]:
     elif key.name == "membership_interval" and value is None and _EXPIRY_TIMER.search(line):
         yield from _substitutions(line, [(r" membership-interval=\S+", "")])
         yield ""
+    elif key.name == "mode" and value == "access":  # A later edit replaces the VLAN.
+        access = r"\1switchport\n\1switchport mode access\n\1switchport access vlan 1"
+        yield from _substitutions(line, [(r"^( +)no switchport$", access)])
     elif key.name == "lacp":
         yield from _substitutions(line, _LACP)
     elif key.name == "portfast":

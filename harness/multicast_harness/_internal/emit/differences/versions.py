@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from functools import cache, lru_cache
 from pkgutil import resolve_name
 from typing import Any
 
 from multicast_harness._internal.ingest.configs.read import Configuration, read
+from multicast_harness._internal.ingest.configs.switches.port_model import (
+    keep_default_state,
+    wrongly_assumed_down,
+)
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.switch_state import with_reported_mtu
@@ -59,6 +64,9 @@ def parse_text(text: str, like: Configuration | Version) -> Configuration:
     source = like.source if isinstance(like, Version) else like.ledger.source
     configuration = _cached_read(text, source, like.device.platform)
     assert configuration is not None
+    if wrongly_assumed_down(configuration.device, like.device):
+        configuration = replace(configuration, device=deepcopy(configuration.device))  # The cache shares it.
+        keep_default_state(configuration.device, like.device)
     # The output of a command may have shown a default MTU that is not part of the text.
     if like.device.is_mtu_reported:
         return with_reported_mtu(configuration, like.device.packet)

@@ -204,11 +204,19 @@ def keep_default_state(device: Device, earlier: Device) -> None:
 
     An edit that adds the first ``no shutdown`` to a file does not shut the other ports down.
     """
+    for port in wrongly_assumed_down(device, earlier):
+        port.is_down = False
+        del port.lines["state"], port.lines[_ASSUMED_STATE]
+
+
+def wrongly_assumed_down(device: Device, earlier: Device) -> list[Port]:
+    """Return the ports that are assumed to be down, although an earlier version has them up by default."""
+    ports = []
     for name, port in earlier.ports.items():
         is_up_by_default = not port.is_down and "state" not in port.lines
         later = device.ports.get(name)
         if not is_up_by_default or later is None or not later.is_down:
             continue
         if _ASSUMED_STATE in later.lines:
-            later.is_down = False
-            del later.lines["state"], later.lines[_ASSUMED_STATE]
+            ports.append(later)
+    return ports
