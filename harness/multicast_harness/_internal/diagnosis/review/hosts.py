@@ -16,9 +16,10 @@ from multicast_harness._internal.facts.traffic import CorosyncVersion
 from multicast_harness._internal.site.hosts import TUNNELS
 from ..corosync_settings import unloaded_settings
 from ..fact_index import FactIndex
-from ..topics.hosts.configured_state import deviations
+from ..topics.hosts.configured_state import Deviation, deviations
 from ..topics.hosts.host_paths import ClusterPath, Health, cluster_paths, is_stopped
 from ..topics.hosts.host_state import HostState, host_states
+from .settled import is_recorded_as_working
 
 _MAX_LISTED = 3
 _OFF_PATH = "which the cluster does not appear to use"
@@ -60,6 +61,19 @@ def host_gaps(case: FactIndex, located: Container[str], cited: Container[Fact]) 
             yield Gap(kind=GapKind.NOT_CHECKED, reason=subject)
 
 
+def _is_settled(case: FactIndex, deviation: Deviation) -> bool:
+    """Return whether only an MTU differs from the files of a working cluster. The rules compare the peers."""
+    return deviation.is_mtu and case.derived(is_recorded_as_working)
+
+
+def settled_deviations(case: FactIndex) -> Iterator[Gap]:
+    """Yield an assumption for each difference from the files that cannot hide a present fault."""
+    for deviation in case.derived(deviations):
+        if _is_settled(case, deviation):
+            reason = f"{deviation.finding.text}; the cluster works, but a reboot can change this MTU"
+            yield Gap(kind=GapKind.GUESS, reason=reason, at=deviation.configured.at)
+
+
 def _guessed_guests(case: FactIndex, host: HostState, paths: list[ClusterPath]) -> Iterator[str]:
     """Yield the interfaces that only their names exclude from a path that is not known to work."""
     if not paths and not case.is_healthy:
@@ -99,7 +113,7 @@ def _all_anomalies(
     if case.traffic.uses_multicast is not False:
         yield from ((*anomaly, True) for anomaly in _multicast_anomalies(host))
     for deviation in case.derived(deviations):
-        if deviation.host is host:
+        if deviation.host is host and not _is_settled(case, deviation):
             yield deviation.configured.name, deviation.configured, deviation.finding.text, True
 
 
