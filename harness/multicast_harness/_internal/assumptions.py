@@ -95,6 +95,8 @@ class AssumptionCode(StrEnum):
     MANUAL_COMMANDS = "manual-commands", AssumptionKind.NOT_MODELLED
     UNKNOWN_EFFECT = "unknown-effect", AssumptionKind.NOT_MODELLED
     UNMET_PRECONDITION = "unmet-precondition", AssumptionKind.NOT_MODELLED
+    ABSENT_NODE = "absent-node", AssumptionKind.NOT_MODELLED
+    UNSAVED_SETTING = "unsaved-setting", AssumptionKind.NOT_MODELLED
     MLAG_SUSPENSION = "mlag-suspension", AssumptionKind.NOT_MODELLED
     TREE_RECONVERGENCE = "tree-reconvergence", AssumptionKind.NOT_MODELLED
     BOND_BALANCING = "bond-balancing", AssumptionKind.NOT_MODELLED

@@ -5,6 +5,8 @@ import shutil
 import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.plan.types.live_ports import PortStatus
 
 from support.sites.collected_sites import (
     DOWN,
@@ -15,6 +17,7 @@ from support.sites.collected_sites import (
     write_fix,
     write_site,
 )
+from support.sites.routeros_repairs import write_short_membership
 
 pytestmark = [
     pytest.mark.lab,
@@ -58,3 +61,19 @@ def test_repair_of_an_mtu_is_rehearsed_although_the_ring_of_the_lab_cannot_form_
 
     assert result.runbook.trial.is_rehearsed
     assert {after for _title, _before, after in result.need_states} == {"healthy"}
+    (step,) = result.runbook.steps
+    assert "ping n3 10.0.0.1" in result.runbook.trial.scenario.probes.names[step.result.slot.check_s]
+    assert AssumptionCode.UNMET_PRECONDITION not in {assumption.code for assumption in result.assumptions}
+
+
+def test_intermittent_loss_is_reproduced_and_its_repair_is_checked_in_the_lab(tmp_path):
+    result = rehearse(*write_short_membership(tmp_path))
+
+    assert result.status == "passed", result.verdict
+    assert result.runbook.trial.results[0].symptom.is_stalled
+    records = result.runbook.steps[-1].result.records
+    assert records.link_states(Card("n1", "eth1")) == {PortStatus.FORWARDING}
+    assert records.query_sources("n1", vlans={1}, within_s=135)
+    assert not records.query_sources("n1", vlans={2}, within_s=135)
+    assert records.has_querier("crs", 1)
+    assert not records.has_group("crs", 1, "239.1.2.3")

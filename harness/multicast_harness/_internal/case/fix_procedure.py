@@ -10,6 +10,7 @@ from ..changes.planned.folder import planned_site
 from ..errors import HarnessError
 from ..ingest.load import Site
 from ..rollouts.procedures.instructions.model import ONLY_WAITS, CommandBlock, CommandKind, Instructions
+from ..rollouts.procedures.instructions.requirements import SummarisedRequirement
 from ..rollouts.procedures.prediction import predict_instructions
 from ..testing.trial import OnProgress
 from .presentation.content import CaseFix, FixAction, FixLine, FixStep, LineKind
@@ -44,8 +45,9 @@ def with_procedure(fix: CaseFix, site: Site, on_progress: OnProgress) -> CaseFix
 
 def _check_actions(checks: Sequence[CommandBlock]) -> Iterator[FixAction]:
     for block in checks:
-        if block.requirements:
-            lines = (FixLine(LineKind.CHECK, requirement.summary) for requirement in block.requirements)
+        summarised = [each for each in block.requirements if isinstance(each, SummarisedRequirement)]
+        if summarised:
+            lines = (FixLine(LineKind.CHECK, requirement.summary) for requirement in summarised)
             yield FixAction(devices=block.devices, lines=tuple(lines))
 
 

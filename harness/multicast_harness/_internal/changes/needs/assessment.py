@@ -115,6 +115,16 @@ class Assessment:
         return traced
 
     @cached_property
+    def loss_cycle_s(self) -> float:
+        """The period with which the loss of corosync's multicast comes and goes, or 0 if it does not."""
+        cycle_s = 0.0
+        for need in self._corosync:
+            for connection in need.connections:
+                if connection.group is not None and self.outcome(connection).health is Health.BROKEN:
+                    cycle_s = max(cycle_s, self._multicast.loss_cycle_s(connection))
+        return cycle_s
+
+    @cached_property
     def _corosync(self) -> list[Need]:
         return list(corosync_needs(self.state))
 

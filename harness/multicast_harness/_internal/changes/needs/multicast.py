@@ -189,6 +189,16 @@ class MulticastDelivery:
         interval_s = max(later.at_s - earlier.at_s for earlier, later in pairwise(queries))
         return ReceivedQueries(result.members[node].interface, sources, interval_s)
 
+    def loss_cycle_s(self, connection: Connection) -> float:
+        """Return the query interval if each query restores a lost connection for a while, or else 0."""
+        result = self._result(connection)
+        if result is None:
+            return 0.0
+        loss = result.unfiltered.losses.get((connection.sender, connection.receiver))
+        if loss is None or loss.last_at_s - loss.at_s <= loss.lasts_s + _RECOVERY_S:
+            return 0.0
+        return result.unfiltered.query_interval_s
+
     def _previous_query_interval_s(self, connection: Connection) -> float | None:
         """Return the query interval in the previous state, or None unless the connection worked there."""
         if self._state.previous is None:

@@ -20,6 +20,7 @@ from multicast_harness._internal.terminal import replace_unprintable
 from .assessment import Assessment
 from .catalogue import QUORUM_DEVICE
 from .evidence import read_evidence
+from .intermittent_faults import momentary_properties
 from .predicted_health import loses_large_packets, predict_pattern, tracked_properties
 from .running_state import with_absent_nodes, with_daemons, with_listed_interfaces
 from .state import SiteState, link_addresses
@@ -67,6 +68,11 @@ def start_mismatches(
     ]
     if observed.holds.get(RING) is False and loses_large_packets(start):
         differences = [key for key in differences if not _depends_on_load(key, observed)]
+    if differences and (evidence := read_evidence(site)):
+        momentary = set(
+            momentary_properties(start, observed, shown, has_symptoms=evidence.facts.has_symptoms)
+        )
+        differences = [key for key in differences if key not in momentary]
     # The model and a lab open new connections, whereas a running cluster may survive on its old ones.
     tracked = {key for key in tracked_properties(start) if observed.holds.get(key)} if differences else set()
     if keeps_connections:

@@ -244,7 +244,22 @@ class SiteState:
             links=links,
             mlag_peers=mlag_peers,
             vlans=self.setting.vlans,
+            multicast_cards=self.multicast_cards,
         )
+
+    @cached_property
+    def multicast_cards(self) -> list[Card]:
+        """The cards below the ring addresses of the nodes whose corosync uses multicast."""
+        cards: list[Card] = []
+        for node, host in self.hosts.items():
+            config = self.running.get(node) or self.files.get(node)
+            if config is None or not config.transport.needs_multicast:
+                continue
+            for address in link_addresses(config, node).values():
+                if address is not None and (assigned := host.find(address)):
+                    for path in host.exits[assigned.interface]:
+                        cards += [Card(node, name) for name in path.uplink.cards]
+        return cards
 
     def apply_switch_behaviour(
         self, switches: Mapping[str, Mapping[str, Any]]

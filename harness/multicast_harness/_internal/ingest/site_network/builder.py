@@ -12,8 +12,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from ..configs.switches.routeros_vlans import with_only_bridge
 from ..draft.model import DraftLink, forms_loop
 from ..draft.switches.connected import ConnectedSwitches
 from ..draft.switches.spanning_tree import LOOP_REASON, TreeTranscriber
@@ -42,6 +44,18 @@ class SiteLayout:
     links: Sequence[SwitchLink]
     mlag_peers: Mapping[str, str]
     vlans: Collection[int]
+    multicast_cards: Collection[Card] = ()
+    """The cards that carry the cluster's multicast."""
+
+    def device(self, name: str) -> Device:
+        """Return a switch with the multicast settings of the bridge that connects the cluster."""
+        switch = self.switches[name]
+        bridges = set()
+        for card in self.multicast_cards:
+            cable = self.cables.get(card)
+            if cable is not None and cable.switch == name and cable.port:
+                bridges.add(switch.group(cable.port).bridge)
+        return with_only_bridge(switch.device, bridges.pop()) if len(bridges) == 1 else switch.device
 
 
 @dataclass(slots=True, kw_only=True)
@@ -66,7 +80,7 @@ def build_network(layout: SiteLayout) -> SiteNetwork:
 class _Builder:
     def __init__(self, layout: SiteLayout) -> None:
         self._layout = layout
-        self._index = PortIndex({name: switch.device for name, switch in layout.switches.items()})
+        self._index = PortIndex({name: layout.device(name) for name in layout.switches})
         self._network = SiteNetwork()
         self._connected: dict[str, dict[str, None]] = {name: {} for name in layout.switches}
         self._taken: set[_End] = set()

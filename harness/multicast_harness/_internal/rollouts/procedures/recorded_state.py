@@ -30,6 +30,7 @@ from multicast_harness._internal.ingest.site_network.hosts import (
 )
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
+from .recorded_links import with_recorded_links
 
 if TYPE_CHECKING:
     from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
@@ -43,7 +44,9 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     """Return the versions with the state that the archives of OLD record for each host."""
     host_names = list(versions.states[0].hosts)
     recorded = _recorded_states(old, host_names)
-    states = with_lost_multicast(with_listed_interfaces(versions.states, old), old)
+    listed = replace(versions, states=with_listed_interfaces(versions.states, old))
+    versions = with_recorded_links(listed, old)
+    states = with_lost_multicast(versions.states, old)
     old_state, *later_states = [_with_recorded_hosts(state, recorded) for state in states]
     start = with_observed_quorum(with_absent_nodes(with_daemons(old_state, old), old), old)
     assumptions = list(versions.assumptions)

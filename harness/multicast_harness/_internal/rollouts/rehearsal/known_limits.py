@@ -8,11 +8,13 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.host_load import longest_delay_s, scheduling_delay
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.balancing_bonds import balancing_assumptions
-from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHARE
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.replica.site_replica import SOURCE
+from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.reconvergence import reconvergence_assumptions
+from ..procedures.ordering.steps import Operation, RolloutStep, StepAction, perform
 from ..procedures.ordering.switch_commands import choose_commands, switch_changes
 from ..procedures.ordering.vpc_suspension import suspension_assumptions
 from .manual_changes import may_lose_quorum_midway
@@ -41,6 +43,23 @@ def step_limits(start: SiteState, slot: Slot, label: str) -> Iterator[Assumption
         if assumptions:
             yield from assumptions
             return
+
+
+def absence_assumptions(start: SiteState, end: SiteState) -> Iterator[Assumption]:
+    """Yield an assumption for each node that is assumed to be off, if the end state fails while it runs."""
+    for node in sorted(start.off & end.off):
+        if not any(node in cluster_nodes(config) for config in end.running.values()):
+            continue
+        boot = (
+            Operation(action=StepAction.POWER_ON, device=node),
+            Operation(action=StepAction.START, device=node),
+        )
+        transition = perform(end, RolloutStep(text=f"power on {node}", operations=boot))
+        returned = assessment_of(transition.after)
+        if node not in returned.state.running or not returned.membership.is_whole:
+            cause = "; ".join(transition.remarks) or returned.cause
+            reason = f"{node} is assumed to be off, and cannot rejoin after the rollout: {cause}"
+            yield AssumptionCode.ABSENT_NODE.assumption(file=SOURCE, reason=reason)
 
 
 def load_assumptions(history: History, first_step_s: float) -> Iterator[Assumption]:

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field, replace
 from itertools import combinations
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp
 from multicast_harness._internal.analysis.verdicts.availability import Availability, gaps
 from multicast_harness._internal.analysis.verdicts.crashes import describe_failed_start
 from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, severity
@@ -23,7 +22,7 @@ from multicast_harness._internal.changes.needs.catalogue import QUORUM, QUORUM_D
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.health.measurement import RunHealth, measure_health
-from multicast_harness._internal.health.symptom import Symptom, View
+from multicast_harness._internal.health.symptom import Symptom
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.text import join_names
@@ -35,6 +34,7 @@ from .lab_daemon import has_hidden_split
 from .network import uses_multicast
 from .scenario import RehearsalScenario, may_flap
 from .schedule import Slot, new_ring_s
+from .step_records import StepRecords
 
 _Period = tuple[float, float]
 _Ring = tuple[str, ...]
@@ -74,10 +74,10 @@ class StepResult:
     """The nodes that a run has shown to form one membership with quorum after the step."""
     symptom: Symptom | None = None
     """The health that a run has shown before the first step. It is None for a step and for a prediction."""
-    views: Mapping[str, View] = field(default_factory=dict)
-    """The membership that a run has shown on each node after the step."""
-    last_queries_s: Mapping[str, float] | None = None
-    """The time of the latest general IGMP query from each source, or None for a prediction."""
+    unstable: frozenset[str] = frozenset()
+    """The running nodes that have not worked at any check of a run so far."""
+    records: StepRecords | None = None
+    """The records of a run, or None for a prediction."""
 
 
 def predict(slots: Sequence[Slot], assessments: Sequence[Assessment]) -> list[StepResult]:
@@ -135,7 +135,6 @@ class Observer:
         self._cluster = clusters[0]
         self._availability = Availability(history, self._cluster)
         self._quorate = {node: self._availability.quorate(node) for node in self._cluster.hosts}
-        self._queries = list(_general_queries(history))
         start = scenario.slots[0]
         self._excused = start.transition.after.running.keys() - self._working(start)
         self._outsiders = frozenset(self._excused)
@@ -158,7 +157,7 @@ class Observer:
         """Measure the health of the cluster just before a step is checked."""
         state = slot.transition.after
         recovery_s = new_ring_s(state) if may_flap(state) else _RECOVERY_S
-        length_s = self._availability.regular_s + recovery_s
+        length_s = self._availability.regular_s + max(recovery_s, slot.cycle_s)
         from_s = max(slot.at_s, slot.check_s - length_s)
         names = {node: node for node in self._cluster.hosts}
         return measure_health(self._history, self._cluster, (from_s, slot.check_s), names)
@@ -206,7 +205,6 @@ class Observer:
         stalls = self._stalls(slot, running, since_s)
         was_down = bool(running) and self._excused.issuperset(running)
         problem = self._lasting_problem(slot, working, inquorate_nodes, stalls)
-        views = {node: self._view(node, slot.check_s) for node in slot.transition.after.running}
         is_conclusive = not (has_hidden_split(slot.transition.after) or _prediction_stands(predicted))
         result = replace(
             predicted,
@@ -219,24 +217,12 @@ class Observer:
             stalls=stalls,
             was_down=was_down,
             working=frozenset(working if is_conclusive else ()),
-            views=views,
-            last_queries_s=self._last_queries_s(slot.check_s),
+            unstable=frozenset(self._excused.intersection(running) - working),
+            records=StepRecords(self._history, self._cluster, slot, self._scenario.probes),
         )
         result = self._with_fencing(result, since_s)
         harm = self._harm(result, inquorate_nodes)
         return self._with_final_harm(result, predicted, harm)
-
-    def _view(self, node: str, at_s: int) -> View:
-        cluster_log = self._history.clusters
-        members = frozenset(cluster_log.members(self._cluster.number, node, at_s))
-        return View(members=members, is_quorate=cluster_log.is_quorate(self._cluster, node, at_s))
-
-    def _last_queries_s(self, until_s: int) -> dict[str, float]:
-        times_s: dict[str, float] = {}
-        for query in self._queries:
-            if query.at_s <= until_s:
-                times_s[query.source] = max(query.at_s, times_s.get(query.source, 0))
-        return times_s
 
     def _without_quorum(self, nodes: Sequence[str], at_s: int) -> list[str]:
         cluster_log = self._history.clusters
@@ -517,14 +503,6 @@ def describe_split(members: Mapping[str, _Ring], has_enough_votes: Callable[[_Ri
     if excluded:
         return f"{join_names(excluded)} {_verb(excluded)} cut off"
     return "the nodes disagree about the membership"
-
-
-def _general_queries(history: History) -> Iterator[Igmp]:
-    """Yield the general IGMP queries that any switch has sent or received."""
-    for switch in history.plan.switches:
-        for event in history.switches.until(switch.name, history.plan.duration_s):
-            if isinstance(event, Igmp) and (event.protocol, event.what, event.group) == ("igmp", "query", ""):
-                yield event
 
 
 def _configured_links(links: Iterable[DownLink], state: SiteState) -> frozenset[DownLink]:

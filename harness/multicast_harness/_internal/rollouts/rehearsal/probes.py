@@ -7,15 +7,18 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
-from multicast_harness._internal.changes.needs.delivery import Connection
+from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, VRRP
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.testing.scenario_data import OneLine
 from multicast_harness._internal.testing.trial import duration
+from ..procedures.instructions.requirements import PingRequirement
 
 _PROTOCOLS = {TCP: "tcp", UDP: "udp", VRRP: "vrrp"}
+_FIRST_PING_PORT = 20_000
 _BULK_BYTES = 16_000
 """The data that a full TCP probe sends, which is enough to fill packets of any usual MTU."""
 
@@ -55,6 +58,20 @@ class NeedProbes:
                 names_by_need = self.names.setdefault(at_s, {})
                 names_by_need.setdefault(need.name, []).append(self._entries[entry])
 
+    def add_ping(self, at_s: int, sender: str, ping: PingRequirement, assessment: Assessment) -> None:
+        """Probe the path of a runbook's ping with a UDP packet of its size, unless a filter may drop that."""
+        connection = Connection(
+            sender=sender,
+            receiver=ping.peer,
+            destination=ping.address,
+            protocol=UDP,
+            port=_FIRST_PING_PORT + len(self._entries),
+            size=min(ping.mtu, _BULK_BYTES),
+        )
+        if assessment.outcome(connection).health is Health.HEALTHY:
+            name = ping_name(sender, ping)
+            self.add(at_s, [Need(name=name, title=name, connections=[connection])], is_full=True)
+
     def _unused_name(self, need: Need) -> str:
         """Return a name for a new entry. A need has several entries if its addresses or sizes vary."""
         name = re.sub(r"[^a-z0-9]+", "-", need.name.lower()).strip("-")
@@ -78,6 +95,11 @@ class NeedProbes:
             if any(entry_name in names for names in names_by_need.values()):
                 times.append(duration(at_s))
         return times
+
+
+def ping_name(sender: str, ping: PingRequirement) -> str:
+    """Return the key of a ping in ``NeedProbes.names``."""
+    return f"ping {sender} {ping.address}"
 
 
 def _settings(entry: _ProbeEntry) -> Section:

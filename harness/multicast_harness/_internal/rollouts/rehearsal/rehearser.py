@@ -244,7 +244,7 @@ class Rehearser:
         """Queue the scenario of a trial, and return the key of its run. Without labs, the key is empty."""
         if self._runs is None:
             return ""
-        return self._runs.submit((trial.scenario, seed), lambda: {**trial.scenario.sections, "seed": seed})
+        return self._runs.submit((trial.scenario, seed), lambda: trial.scenario.lab_sections(seed))
 
     def _observe(self, trial: ProcedureTrial, title: str) -> ProcedureTrial:
         """Run a predicted trial in a lab. If the lab gives no result, the trial keeps its predictions."""

@@ -30,7 +30,7 @@ from multicast_harness._internal.output import Kind, write_output_folder
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.testing.scenario_data import dump_scenario
-from multicast_harness._internal.text import count
+from multicast_harness._internal.text import count, join_names
 from multicast_harness._internal.verdict import Decision, can_hide_failure, decide
 from ..procedures.ordering.assessments import assessment_of
 from . import runbook_text
@@ -61,10 +61,12 @@ def _describe_success(runbook: Runbook) -> str:
     """Return the clauses that state what a safe procedure achieves."""
     initial = runbook.trial.results[0]
     is_repair = initial.needs[QUORUM].health is Health.BROKEN
+    absent = sorted(runbook.trial.results[-1].slot.transition.after.off)
+    healthy = f"healthy without {join_names(absent)}" if absent else "healthy"
     if is_repair and runbook.stopped_s:
-        return "the cluster becomes healthy, but all nodes must stop first"
+        return f"the cluster becomes {healthy}, but all nodes must stop first"
     if is_repair:
-        return "the cluster becomes healthy, and no step makes it worse"
+        return f"the cluster becomes {healthy}, and no step makes it worse"
 
     quorum = "quorum holds, except while the cluster is stopped" if runbook.stopped_s else "quorum holds"
     fencing = "no node is fenced" if runbook.trial.evaluates_fencing else "fencing is not evaluated"

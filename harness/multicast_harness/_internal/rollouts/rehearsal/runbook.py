@@ -13,11 +13,11 @@ from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.text import join_names
 from ..procedures.instructions.model import CommandBlock, Instructions
 from ..procedures.instructions.shell import Preamble
-from ..procedures.instructions.steps import step_instructions
+from ..procedures.instructions.steps import step_instructions, with_recovery
 from ..procedures.instructions.switches import save_commands
 from ..procedures.ordering.steps import StepTransition
 from .check_results import failing_checks
-from .known_limits import step_limits
+from .known_limits import absence_assumptions, step_limits
 from .observation import StepResult
 from .rehearser import ProcedureTrial
 
@@ -46,7 +46,9 @@ class RunbookStep:
         """The commands that perform, check and undo the step."""
         if not self.has_commands:
             return Instructions()
-        return step_instructions(self.result.slot.transition, self.result.working, self.procedure)
+        transition, unstable = self.result.slot.transition, self.result.unstable
+        instructions = step_instructions(transition, self.result.working, self.procedure, unstable)
+        return with_recovery(instructions, transition, unstable)
 
     @property
     def commands(self) -> list[CommandBlock]:
@@ -307,12 +309,12 @@ class Runbook:
                 )
             if step.rollback is not None:
                 limits += step.rollback.assumptions
+        limits += absence_assumptions(start, self.trial.results[-1].slot.transition.after)
         return [*self._failing_checks(), *limits]
 
     def _failing_checks(self) -> Iterator[Assumption]:
-        steps = self.steps
-        for step in steps:
-            for problem in failing_checks(step.instructions, step.result, is_last=step is steps[-1]):
+        for step in self.steps:
+            for problem in failing_checks(step.instructions, step.result):
                 reason = f'a check of step {step.number}, "{step.text}", would fail: it {problem}'
                 yield AssumptionCode.UNMET_PRECONDITION.assumption(file=SOURCE, reason=reason)
 

@@ -33,6 +33,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from multicast_harness._internal.testing.scenario_data import BlockList, OneLine
 from multicast_harness._internal.testing.trial import duration, fencing_section
+from ..procedures.instructions.path_checks import required_pings
 from ..procedures.ordering.assessments import assessment_of, link_needs
 from ..procedures.ordering.steps import StepAction
 from ..procedures.ordering.transients import LINK_RESTART_S, restarted_vlans, restarts_link
@@ -105,10 +106,10 @@ class RehearsalScenario:
         self._blocks: dict[str, Section] = {}
         self._block_names_by_text: dict[str, str] = {}
         self._applied: dict[str, _Applied] = {}
-        self.probes = self._plan_probes()
 
-    def _plan_probes(self) -> NeedProbes:
-        """Probe the needs during each interruption, and after each step that can affect them."""
+    @cached_property
+    def probes(self) -> NeedProbes:
+        """The probes during each interruption, and after each step that can affect a need or has a ping."""
         probes = NeedProbes()
         for slot, assessment in zip(self.slots, self.assessments, strict=True):
             if slot.phases:
@@ -120,7 +121,20 @@ class RehearsalScenario:
             )
             if is_full or affects_needs:
                 probes.add(slot.check_s, assessment.catalogue, is_full=is_full)
+            for sender, pings in required_pings(slot.transition):
+                for ping in pings:
+                    probes.add_ping(slot.check_s, sender, ping, assessment)
         return probes
+
+    def lab_sections(self, seed: int) -> Section:
+        """Return the scenario for a run, which also records the queries that reach a multicast cluster."""
+        cards: set[str] = set()
+        for state in self._states:
+            cards.update(f"{card.host}.{card.name}" for card in state.multicast_cards)
+        expectations = list(self.sections.get("expect", ()))
+        if cards:  # A host records its queries only for an expectation.
+            expectations.append(OneLine(queries=tuple(sorted(cards)), count={"at_least": 1}))
+        return {**self.sections, "expect": BlockList(expectations), "seed": seed}
 
     @cached_property
     def sections(self) -> Section:

@@ -70,6 +70,8 @@ class Slot:
     is_cut_short: bool = False
     ageing_s: int = 0
     """In the first slot, the time for which the nodes' memberships age before corosync starts."""
+    cycle_s: int = 0
+    """In the first slot, the period of an intermittent fault, for all of which the cluster is observed."""
 
     @property
     def end_s(self) -> int:
@@ -146,12 +148,13 @@ def _first_slot(start: SiteState, timers: MulticastTimers) -> Slot:
     start_s = _START_S + _device_vote_s(start)
     if _has_pacemaker(start):
         start_s += _PACEMAKER_S
-    ageing_s = 0
+    ageing_s = cycle_s = 0
     if not assessment_of(start).membership.is_whole:  # A repair begins when the fault has had its effect.
         ageing_s = math.ceil(timers.settling_s(start, start))
-    check_s = ageing_s + math.ceil(start_s + _token_s(start))
+        cycle_s = math.ceil(assessment_of(start).loss_cycle_s)
+    check_s = ageing_s + cycle_s + math.ceil(start_s + _token_s(start))
     no_change = perform(start, RolloutStep(text=""))
-    return Slot(transition=no_change, at_s=0, check_s=check_s, ageing_s=ageing_s)
+    return Slot(transition=no_change, at_s=0, check_s=check_s, ageing_s=ageing_s, cycle_s=cycle_s)
 
 
 def _next_slot(previous: Slot, transition: StepTransition, expiry_s: float) -> Slot:

@@ -68,8 +68,13 @@ def with_bridge_of(device: Device, ports: Iterable[str]) -> Device:
     members = [known[name] for name in ports if name in known and known[name].bridge in device.bridges]
     if not members or any("separate_bridge" in port.settings for port in members):
         return device
-    bridge = device.bridges[members[0].bridge]
-    if bridge.vlan_aware:
+    return with_only_bridge(device, members[0].bridge)
+
+
+def with_only_bridge(device: Device, name: str) -> Device:
+    """Return a switch with the multicast settings of one of its bridges, unless that bridge has VLANs."""
+    bridge = device.bridges.get(name)
+    if bridge is None or bridge.vlan_aware or len(device.bridges) < 2:
         return device
     mld = replace(device.mld, snooping=Feature(), querier=Feature())
     narrowed = replace(device, bridges={bridge.name: bridge}, snooping=Feature(), querier=Feature(), mld=mld)

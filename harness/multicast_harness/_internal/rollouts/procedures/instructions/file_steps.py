@@ -22,6 +22,7 @@ from .files import (
 )
 from .kernel_checks import with_functions
 from .model import ONLY_WAITS, CommandBlock, Instructions, Outline
+from .requirements import READ_BACK
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -94,7 +95,9 @@ def file_instructions(
         notes=backward.notes,
         is_tested=backward.is_tested,
     )
-    check = CommandBlock(devices=(device,), lines=(*file_checks, *with_functions(checks)))
+    check = CommandBlock(devices=(device,), lines=(*file_checks, *with_functions(checks))).requiring(
+        READ_BACK
+    )
     return Instructions(commands=(commands,), checks=(check,), undo=(undo,), obstacles=tuple(obstacles))
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from .requirements import Requirement
@@ -92,7 +92,11 @@ class CommandBlock:
     functions: tuple[ShellFunction, ...] = ()
     body: tuple[str, ...] = ()
     requirements: tuple[Requirement, ...] = ()
-    """The facts that the lines of a check demand, as far as a rehearsal can evaluate them."""
+    """The facts that the lines of a check demand."""
+
+    def requiring(self, *requirements: Requirement) -> CommandBlock:
+        """Return the block as a check that demands some further facts."""
+        return replace(self, requirements=(*self.requirements, *requirements))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -107,6 +111,11 @@ class Instructions:
     checks: tuple[CommandBlock, ...] = ()
     undo: tuple[CommandBlock, ...] = ()
     obstacles: tuple[str, ...] = ()
+
+    def __post_init__(self) -> None:
+        for block in self.checks:
+            if block.lines and not block.requirements:
+                raise ValueError("a check has no requirement, so a rehearsal could not evaluate it")
 
     def then(self, later: Instructions) -> Instructions:
         """Return these instructions followed by others, which are undone first."""

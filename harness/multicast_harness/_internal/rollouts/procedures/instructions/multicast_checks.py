@@ -9,13 +9,14 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
+from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.multicast import MulticastDelivery, ReceivedQueries
 from ..ordering.assessments import assessment_of
 from ..ordering.steps import StepAction, StepTransition
 from .cluster.checks import WAIT_S, await_block, recovery_limit_s
 from .files import quote
 from .model import ONLY_WAITS, CommandBlock, ShellFunction
-from .requirements import QueryRequirement
+from .requirements import NeedRequirement, QueryRequirement
 from .shell import define
 
 _ATTEMPT_S = 4
@@ -61,10 +62,12 @@ _DELIVERY_NOTE = (
 _REPEAT_NOTE = "Run this last. It fails if this node has missed a message from the checks of the other nodes."
 
 
-def multicast_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
+def multicast_checks(
+    transition: StepTransition, working: frozenset[str], unstable: frozenset[str]
+) -> list[CommandBlock]:
     """Return the checks of the querier and of the delivery.
 
-    ``working`` names the nodes that a lab has shown to form one membership with quorum after the step.
+    ``working`` and ``unstable`` are the results of a lab, as in ``step_instructions``.
     """
     after = transition.after
     actions = {operation.action for operation in transition.step.operations}
@@ -77,7 +80,7 @@ def multicast_checks(transition: StepTransition, working: frozenset[str]) -> lis
         return []
     blocks = _querier_checks(transition, nodes)
     # The ring of a partly repaired cluster may still be unstable, which must not stop the repair.
-    if working.issuperset(nodes) or assessment_of(after).membership.is_whole:
+    if working.issuperset(nodes) or (assessment_of(after).membership.is_whole and not unstable):
         blocks += _delivery_checks(transition, nodes)
     return blocks
 
@@ -88,8 +91,9 @@ def _delivery_checks(transition: StepTransition, nodes: list[str]) -> list[Comma
     Corosync delivers messages in order, so a node that has missed one cannot deliver its own next message.
     """
     attempts = recovery_limit_s(transition) // (_ATTEMPT_S + 1)
-    first_round = await_block(nodes, ["ring_delivers"], attempts)
-    repetition = await_block(nodes[:1], ["ring_delivers"], WAIT_S // (_ATTEMPT_S + 1))
+    delivers = NeedRequirement(name=QUORUM)
+    first_round = await_block(nodes, ["ring_delivers"], attempts).requiring(delivers)
+    repetition = await_block(nodes[:1], ["ring_delivers"], WAIT_S // (_ATTEMPT_S + 1)).requiring(delivers)
     return [
         replace(first_round, lines=(*define(_RING_DELIVERS), *first_round.lines), notes=(_DELIVERY_NOTE,)),
         replace(repetition, lines=(*define(_RING_DELIVERS), *repetition.lines), notes=(_REPEAT_NOTE,)),

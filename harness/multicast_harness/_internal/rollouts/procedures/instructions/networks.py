@@ -19,6 +19,7 @@ from .file_steps import Loading, SplitBlock, changed_files, file_instructions, s
 from .files import PRIVATE_MODE, FileChange
 from .kernel_checks import kernel_checks, shows, with_functions
 from .model import CommandBlock, CommandKind, Instructions
+from .requirements import READ_BACK
 
 _PRIVATE_FILE = re.compile(r"/system-connections/|/netplan/")
 NO_PENDING_CHANGES = (
@@ -191,7 +192,7 @@ def _manual_configuration(host: Host) -> CommandBlock:
 def _checks_without_files(change: NetworkChange) -> tuple[CommandBlock, ...]:
     host = change.after
     checks = kernel_checks(change) if host.configuration else _address_checks(host)
-    return (CommandBlock(devices=(host.name,), lines=tuple(with_functions(checks))),)
+    return (CommandBlock(devices=(host.name,), lines=tuple(with_functions(checks))).requiring(READ_BACK),)
 
 
 def _address_checks(stand_in: Host) -> Iterator[str]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.changes.needs.state import SiteState
@@ -17,7 +16,7 @@ from ..ordering.transients import list_phases
 from .cluster.checks import LONG_WAIT_S, WAIT_S, await_block
 from .files import quote
 from .model import CommandBlock
-from .requirements import PingRequirement
+from .requirements import CardRequirement, PingRequirement
 
 _PING_TRIES = 30
 """A lost ping and the pause after it take two seconds."""
@@ -80,34 +79,49 @@ def _member_blocks(state: SiteState, cards: Collection[Card], limit_s: int) -> l
     blocks = []
     for host, bond in _bonds(state):
         if any(Card(host.name, name) in cards for name in bond.cards):
-            blocks.append(await_block([host.name], list(_member_conditions(state, host, bond)), limit_s))
+            members = list(_required_members(state, host, bond))
+            conditions = [_member_condition(host, bond, member) for member in members]
+            blocks.append(await_block([host.name], conditions, limit_s).requiring(*members))
     return blocks
 
 
-def _member_conditions(state: SiteState, host: Host, bond: Uplink) -> Iterator[str]:
-    """Yield a condition for each member of a bond that should have a carrier."""
+def _required_members(state: SiteState, host: Host, bond: Uplink) -> Iterator[CardRequirement]:
+    """Yield each member of a bond that should have a carrier."""
     carriers = state.switching.carriers(host.name, bond)
     # A bond with links to several LAGs uses only one of them.
     ports = {port.key: port for _card, port in carriers}
     is_one_lag = len(ports) == 1 and all(port.bundling is Bundling.LACP for port in ports.values())
     for card, _port in sorted(carriers, key=lambda carrier: carrier[0]):
-        if host.tracer.interfaces[bond.name].is_ovs_bond:
-            yield f"ovs-appctl bond/show {quote(bond.name)} | grep -qF {quote(f' {card.name}: enabled')}"
-            continue
-        master = quote(f"master.{bond.name}")
-        link = f"ip -d -o link show dev {quote(card.name)} | grep LOWER_UP | grep -w {master}"
-        # A member is in the state GOING_BACK during its updelay.
-        unusable = "mii_status (DOWN|GOING)"
-        if bond.bundling is Bundling.LACP and is_one_lag:
-            unusable += "|state BACKUP"  # LACP has not put the member into the active aggregator.
-        yield f'{link} | grep -Eqv "{unusable}"'
+        yield CardRequirement(name=card.name, must_forward=bond.bundling is Bundling.LACP and is_one_lag)
+
+
+def _member_condition(host: Host, bond: Uplink, member: CardRequirement) -> str:
+    name = member.name
+    if host.tracer.interfaces[bond.name].is_ovs_bond:
+        return f"ovs-appctl bond/show {quote(bond.name)} | grep -qF {quote(f' {name}: enabled')}"
+    master = quote(f"master.{bond.name}")
+    link = f"ip -d -o link show dev {quote(name)} | grep LOWER_UP | grep -w {master}"
+    # A member is in the state GOING_BACK during its updelay.
+    unusable = "mii_status (DOWN|GOING)"
+    if member.must_forward:
+        unusable += "|state BACKUP"  # LACP has not put the member into the active aggregator.
+    return f'{link} | grep -Eqv "{unusable}"'
 
 
 # --- new paths ----------------------------------------------------------------------------------------------
 
 
 def path_checks(transition: StepTransition) -> list[CommandBlock]:
-    """Return the checks of the paths between nodes that a step creates, or whose MTU it raises.
+    """Return the checks of the paths between nodes that a step creates, or whose MTU it raises."""
+    blocks = []
+    for sender, pings in required_pings(transition):
+        block = await_block([sender], [_path_condition(ping) for ping in pings], _PING_TRIES)
+        blocks.append(block.requiring(*pings))
+    return blocks
+
+
+def required_pings(transition: StepTransition) -> Iterator[tuple[str, list[PingRequirement]]]:
+    """Yield each sender with its pings in one subnet.
 
     A later step may move corosync to such a path. A changed host tests one peer in each subnet. After a
     change of a switch, the first node of each subnet tests all others.
@@ -116,9 +130,8 @@ def path_checks(transition: StepTransition) -> list[CommandBlock]:
     changes_switch = bool(step.devices(StepAction.SWITCH))
     changed_hosts = step.devices(StepAction.NETWORK, StepAction.CABLES)
     if not changes_switch and not changed_hosts:
-        return []
+        return
     old_tracer, new_tracer = _unfiltered_tracer(transition.before), _unfiltered_tracer(after)
-    blocks = []
     for members in _subnets(after):
         senders = list(members)[:1] if changes_switch else [node for node in members if node in changed_hosts]
         for sender in senders:
@@ -132,9 +145,7 @@ def path_checks(transition: StepTransition) -> list[CommandBlock]:
                 is_new_host = not {sender, peer} <= transition.before.powered_hosts.keys()
                 if mtu and (is_new_host or mtu > _path_mtu(old_tracer, connection)):
                     pings.append(PingRequirement(peer=peer, address=address, mtu=mtu))
-            block = await_block([sender], [_path_condition(ping) for ping in pings], _PING_TRIES)
-            blocks.append(replace(block, requirements=tuple(pings)))
-    return blocks
+            yield sender, pings
 
 
 def _unfiltered_tracer(state: SiteState) -> Tracer:

@@ -1,12 +1,14 @@
 """The facts that the checks of a runbook demand, as values that a rehearsal can evaluate.
 
-A requirement applies to each device of its block. ``summary`` is the check in one line, without its waits.
+Every check has a requirement, which applies to each device of its block. ``rehearsal.check_results`` has an
+evaluator for each kind. ``summary`` is the check in one line, without its waits.
 """
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
+from multicast_harness._internal.changes.needs.switching import PortKey
 from multicast_harness._internal.net.wire.membership import Address
 
 _PING_HEADERS = {4: 28, 6: 48}
@@ -61,4 +63,60 @@ class QueryRequirement:
         return f"mcast listen {self.interface} --for {self.limit_s}s  # must show a query"
 
 
-Requirement = VotesRequirement | PingRequirement | QueryRequirement
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NeedRequirement:
+    """A working need, such as a corosync link. Quorum includes the delivery of messages."""
+
+    name: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CardRequirement:
+    """A card with a carrier. If it ``must_forward``, neither LACP nor a spanning tree may block it."""
+
+    name: str
+    must_forward: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PortRequirement:
+    """A working port or LAG of a switch. ``must_forward`` applies to the cards that are connected to it."""
+
+    port: PortKey
+    title: str
+    must_forward: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SnoopingRequirement:
+    """A ``group`` in the snooping table of a switch for the cluster's VLAN, or a querier if it is empty."""
+
+    vlan: int
+    group: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DaemonRequirement:
+    """A corosync that is stopped, or that runs and has accepted its configuration."""
+
+    is_running: bool
+
+
+@dataclass(frozen=True, slots=True)
+class ReadBackRequirement:
+    """A file, setting or service that the step itself sets, so that the device only needs to have power."""
+
+
+READ_BACK = ReadBackRequirement()
+COROSYNC_RUNS = DaemonRequirement(is_running=True)
+
+SummarisedRequirement = VotesRequirement | PingRequirement | QueryRequirement
+Requirement = (
+    SummarisedRequirement
+    | NeedRequirement
+    | CardRequirement
+    | PortRequirement
+    | SnoopingRequirement
+    | DaemonRequirement
+    | ReadBackRequirement
+)

@@ -18,6 +18,7 @@ from .cluster import (
     with_write_waits,
 )
 from .cluster.guests import uplink_notes
+from .cluster.recovery import recovery_blocks
 from .console import with_console_notes
 from .firewalls import firewall_instructions
 from .model import CommandBlock, CommandKind, Instructions, Outline
@@ -43,10 +44,12 @@ def step_instructions(
     transition: StepTransition,
     working: frozenset[str] = frozenset(),
     procedure: Sequence[StepTransition] = (),
+    unstable: frozenset[str] = frozenset(),
 ) -> Instructions:
     """Return the commands that perform, check and undo a step.
 
     ``working`` names the nodes that a lab has shown to form one membership with quorum after the step.
+    ``unstable`` names the nodes that have not worked since the start of the lab, and await a later repair.
     ``procedure`` contains all steps of the runbook, so that one step can prepare the files of a later step.
     """
     instructions = Instructions()
@@ -58,9 +61,9 @@ def step_instructions(
 
     commands = _merged(with_prepared_files(instructions.commands, transition, procedure or [transition]))
     undo = _merged([*instructions.undo, *_recovery_wait(transition)])
-    checks = _merged(
-        [*instructions.checks, *_cluster_checks(transition, working), *confirmations(transition)]
-    )
+    cluster_checks = health_checks(transition, working, unstable)
+    cluster_checks += multicast_checks(transition, working, unstable)
+    checks = _merged([*instructions.checks, *cluster_checks, *confirmations(transition)])
 
     before, after = transition.before, transition.after
     partial_states = list(_partial_states(transition))
@@ -75,6 +78,14 @@ def step_instructions(
         checks=_as_pasted(_joined_checks(checks)),
         undo=_as_pasted(undo_with_notes),
     )
+
+
+def with_recovery(
+    instructions: Instructions, transition: StepTransition, unstable: frozenset[str]
+) -> Instructions:
+    """Add the commands for the nodes whose corosync may not recover from a repaired fault."""
+    blocks = _as_pasted(_merged(recovery_blocks(transition, unstable)))
+    return replace(instructions, commands=(*instructions.commands, *blocks))
 
 
 def _with_path_tests(transition: StepTransition, instructions: Instructions) -> Instructions:
@@ -101,10 +112,6 @@ def _redundancy_guards(transition: StepTransition) -> list[CommandBlock]:
     if before.previous is None and has_several_links:
         guards += health_blocks(before)
     return [replace(block, notes=(_GUARD_NOTE,)) for block in _joined_checks(_merged(guards))]
-
-
-def _cluster_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
-    return [*health_checks(transition, working), *multicast_checks(transition, working)]
 
 
 def _recovery_wait(transition: StepTransition) -> list[CommandBlock]:

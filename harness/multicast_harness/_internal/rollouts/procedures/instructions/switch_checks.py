@@ -22,6 +22,7 @@ from ..ordering.assessments import assessment_of
 from ..ordering.switch_effects import applied_effects, switch_outages
 from ..ordering.transients import port_vlans
 from .model import CommandBlock, CommandKind
+from .requirements import READ_BACK, PortRequirement, Requirement, SnoopingRequirement
 
 _PARTIAL_LINES = "Each text may be a part of a longer line, and the spacing may differ."
 _OTHER_QUERIER = "Another device may be the querier, so check only that the output names an elected querier."
@@ -40,10 +41,10 @@ def state_checks(name: str, before: SiteState, after: SiteState) -> Iterator[Com
         ports["link"] = ports["lag"] = set(new.ports)
 
     if "system mtu" in ports:
-        yield from _blocks(new, "system mtu", mtu=new.device.max_packet_size())
+        yield from _blocks(new, "system mtu", READ_BACK, mtu=new.device.max_packet_size())
     for vlan in sorted(new.device.vlans.keys() - old.device.vlans.keys()):
         if vlan_subject(vlan) in subjects.get("vlan", ()) and new.has_vlan(vlan):
-            yield from _blocks(new, "vlan", vlan=vlan)
+            yield from _blocks(new, "vlan", READ_BACK, vlan=vlan)
     yield from _port_blocks(name, ports, before, after)
     if "querier" in ports:
         yield from _multicast_blocks(old, new, after)
@@ -59,24 +60,28 @@ def _port_blocks(
         members = _members(port, name)
         if port.fault or not members:
             continue  # The other end may get its new settings only in a later step.
+        is_up = PortRequirement(port=port.key, title=port.title, must_forward=False)
+        forwards = replace(is_up, must_forward=True)
         if port.bundling is Bundling.LACP and ports.get("lag", set()).intersection(members):
-            yield from _lag_blocks(new, new.group(members[0]).name, members)
+            yield from _lag_blocks(new, new.group(members[0]).name, members, forwards)
         else:
             for member in sorted(ports.get("link", set()).intersection(members)):
-                yield from _blocks(new, "link", port=member)
+                yield from _blocks(new, "link", is_up, port=member)
         # A link between switches may be blocked on purpose.
         if "forwarding" in ports and port.key in stopped and port.cards:
-            yield from _blocks(new, "forwarding", port=new.group(members[0]).name)
+            yield from _blocks(new, "forwarding", forwards, port=new.group(members[0]).name)
 
 
 def member_check(name: str, lag: str, state: SiteState) -> Iterator[CommandBlock]:
     """Yield the check that the members of a LAG are bundled, so that one of them may be shut down."""
     switch = state.switches[name]
-    port = state.switching.ports.get(state.switching.key_of(name, lag))
+    key = state.switching.key_of(name, lag)
+    port = state.switching.ports.get(key)
     enabled = [member for member in switch.port(lag).members if switch.is_enabled(member)]
     members = _members(port, name) if port is not None else enabled
     note = "Repeat this command until its output is as shown, because the next lines shut a member down."
-    for block in _lag_blocks(switch, lag, members):
+    forwards = PortRequirement(port=key, title=f"{lag} on {name}", must_forward=True)
+    for block in _lag_blocks(switch, lag, members, forwards):
         yield replace(block, notes=(note, *block.notes))
 
 
@@ -84,12 +89,14 @@ def _members(port: ActivePort, name: str) -> list[str]:
     return [member for switch, member in port.members if switch == name]
 
 
-def _lag_blocks(switch: Switch, lag: str, members: Sequence[str]) -> list[CommandBlock]:
+def _lag_blocks(
+    switch: Switch, lag: str, members: Sequence[str], required: Requirement
+) -> list[CommandBlock]:
     """Return one block for a LAG, or one for each member if the command names the member."""
     blocks: dict[tuple[str, ...], CommandBlock] = {}
     for member in members:
         values = {"lag": lag, "number": _number(lag), "member": member, "slot": _number(member)}
-        for block in _blocks(switch, "lag", members=join_names(members), **values):
+        for block in _blocks(switch, "lag", required, members=join_names(members), **values):
             earlier = blocks.get(block.lines, block)
             expected = tuple(dict.fromkeys((*earlier.expected, *block.expected)))
             blocks[block.lines] = replace(block, expected=expected)
@@ -116,11 +123,13 @@ def _multicast_blocks(old: Switch, new: Switch, state: SiteState) -> Iterator[Co
         # A global querier runs in all VLANs, most of which do not concern the cluster.
         is_relevant = vlan in state.setting.vlans or vlan in new.device.querier.vlans
         if new.name in queriers and is_relevant and not is_on_interface:
-            for block in _blocks(new, "querier", **values):
+            required = SnoopingRequirement(vlan=vlan) if vlan in groups else READ_BACK
+            for block in _blocks(new, "querier", required, **values):
                 yield _with_querier_notes(block, new.device, queriers)
         snoops = new.device.snooping.in_vlan(vlan).state.is_on
         if snoops and queriers and vlan in groups:
-            yield from _blocks(new, "groups", group=groups[vlan], **values)
+            has_group = SnoopingRequirement(vlan=vlan, group=groups[vlan])
+            yield from _blocks(new, "groups", has_group, group=groups[vlan], **values)
 
 
 def _queries(device: Device, vlan: int) -> bool:
@@ -160,7 +169,9 @@ def _cluster_groups(name: str, state: SiteState) -> dict[int, str]:
     return groups
 
 
-def _blocks(switch: Switch, check_name: str, **values: object) -> Iterator[CommandBlock]:
+def _blocks(
+    switch: Switch, check_name: str, required: Requirement, **values: object
+) -> Iterator[CommandBlock]:
     """Yield the block for one of the platform's checks, or nothing if the platform lacks that check."""
     platform = platform_of(switch.device)
     check: StateCheck | None = platform.checks.get(check_name) if platform else None
@@ -177,4 +188,5 @@ def _blocks(switch: Switch, check_name: str, **values: object) -> Iterator[Comma
         expected=tuple(text.format_map(values) for text in check.expected),
         unexpected=tuple(text.format_map(values) for text in check.unexpected),
         is_tested=check.verified,
+        requirements=(required,),
     )

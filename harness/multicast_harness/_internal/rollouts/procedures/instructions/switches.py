@@ -27,6 +27,7 @@ from ..ordering.switch_commands import ChosenCommands, choose_commands, switch_c
 from ..ordering.switch_effects import applied_effects, switch_outages
 from ..ordering.switch_settings import settings_to_change
 from .model import CommandBlock, CommandKind, Instructions
+from .requirements import READ_BACK
 from .switch_checks import member_check, state_checks
 
 _NO_COMMANDS = "Enter no commands, because this step changes no line of the configuration."
@@ -68,7 +69,13 @@ def confirmations(transition: StepTransition) -> list[CommandBlock]:
         has_commands = bool(choose_commands(name, before, after).script.stages)
         if has_commands and (lines := confirmation(after.switches[name])):
             blocks.append(
-                CommandBlock(devices=(name,), lines=lines, kind=CommandKind.SWITCH, notes=(_CONFIRM_NOTE,))
+                CommandBlock(
+                    devices=(name,),
+                    lines=lines,
+                    kind=CommandKind.SWITCH,
+                    notes=(_CONFIRM_NOTE,),
+                    requirements=(READ_BACK,),
+                )
             )
     return blocks
 
@@ -206,7 +213,9 @@ def _checks(name: str, before: SiteState, after: SiteState) -> Iterator[CommandB
     old, new = before.switches.get(name), after.switches.get(name)
     if old is None or new is None:
         state = "down" if new is None else "up"
-        yield _manual(name, f"Check on the neighbouring devices that the links to the switch are {state}.")
+        yield _manual(
+            name, f"Check on the neighbouring devices that the links to the switch are {state}."
+        ).requiring(READ_BACK)
         return
     change = write_change(old, new)
     # If commands are withheld for some ports, the lines that result from them are not known either.
@@ -222,12 +231,15 @@ def _checks(name: str, before: SiteState, after: SiteState) -> Iterator[CommandB
             notes=tuple(_check_notes(check, new.device.platform)),
             expected=check.expected,
             unexpected=check.unexpected,
+            requirements=(READ_BACK,),
         )
     operational = list(state_checks(name, before, after))
     yield from operational
     is_complete = bool(checks or (operational and are_lines_known)) and not change.commands.manual
     if not is_complete:
-        yield _manual(name, "Check that the running configuration has each setting that was changed by hand.")
+        yield _manual(
+            name, "Check that the running configuration has each setting that was changed by hand."
+        ).requiring(READ_BACK)
 
 
 def _check_notes(check: Check, platform: str) -> Iterator[str]:

@@ -12,9 +12,11 @@ from multicast_harness._internal.rollouts.procedures.ordering.steps import StepT
 from .. import files
 from ..files import FileChange
 from ..model import CommandBlock, Instructions
+from ..requirements import READ_BACK, NeedRequirement
 from .checks import LONG_WAIT_S, await_block, await_lines
 from .local_files import install_block
 
+_CEPH_NEEDS = tuple(NeedRequirement(name=f"ceph-{part}") for part in ("monitors", "public", "cluster"))
 _IS_CEPH_UP = (
     'health=$(ceph --connect-timeout 5 health detail) && ! echo "$health" | '
     'grep -Eq "MON_DOWN|OSD_DOWN|PG_AVAILABILITY|PG_DEGRADED"'
@@ -63,7 +65,9 @@ def _obstacles(before: SiteState, after: SiteState) -> Iterator[str]:
 def _file_instructions(hosts: list[str], change: FileChange) -> Instructions:
     return Instructions(
         commands=tuple(install_block(host, change) for host in hosts),
-        checks=(CommandBlock(devices=tuple(hosts), lines=tuple(files.check_lines(change))),),
+        checks=(
+            CommandBlock(devices=tuple(hosts), lines=tuple(files.check_lines(change))).requiring(READ_BACK),
+        ),
         undo=(CommandBlock(devices=tuple(hosts), lines=tuple(files.undo_lines([change]))),),
         obstacles=tuple(files.file_obstacles(change)),
     )
@@ -80,7 +84,10 @@ def _keepalived(host: str, change: FileChange) -> Instructions:
             *installation.commands,
             CommandBlock(devices=(host,), lines=(f"systemctl {load} keepalived",)),
         ),
-        checks=(*installation.checks, await_block([host], ["systemctl -q is-active keepalived"])),
+        checks=(
+            *installation.checks,
+            await_block([host], ["systemctl -q is-active keepalived"]).requiring(READ_BACK),
+        ),
         undo=(*installation.undo, CommandBlock(devices=(host,), lines=(f"systemctl {unload} keepalived",))),
         obstacles=installation.obstacles,
     )
@@ -107,7 +114,7 @@ def _ceph(state: SiteState, change: FileChange) -> Instructions:
     restart = CommandBlock(devices=tuple(nodes), lines=lines, notes=(note,))
     return Instructions(
         commands=(*installation.commands, restart),
-        checks=(*installation.checks, await_block(nodes[:1], [_IS_CEPH_UP])),
+        checks=(*installation.checks, await_block(nodes[:1], [_IS_CEPH_UP]).requiring(*_CEPH_NEEDS)),
         undo=(*installation.undo, restart),
         obstacles=installation.obstacles,
     )

@@ -12,6 +12,7 @@ from itertools import combinations
 from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.catalogue import Need
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.membership import Membership, derive_membership
 from multicast_harness._internal.changes.needs.state import (
@@ -28,7 +29,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig, Program, Tra
 from multicast_harness._internal.site.corosync_keys import Trait, has_trait, split_key
 from .. import shell
 from ..model import ONLY_WAITS, CommandBlock
-from ..requirements import VotesRequirement
+from ..requirements import NeedRequirement, VotesRequirement
 
 WAIT_S = 60
 LONG_WAIT_S = 300
@@ -62,32 +63,39 @@ def recovery_limit_s(transition: StepTransition) -> int:
     return LONG_WAIT_S if is_slow else WAIT_S
 
 
-def health_checks(transition: StepTransition, working: frozenset[str]) -> list[CommandBlock]:
+def health_checks(
+    transition: StepTransition, working: frozenset[str], unstable: frozenset[str]
+) -> list[CommandBlock]:
     """Return the checks of the quorum, the votes and the links that follow every step."""
-    return health_blocks(transition.after, recovery_limit_s(transition), working)
+    return health_blocks(transition.after, recovery_limit_s(transition), working, unstable)
 
 
 def health_blocks(
-    state: SiteState, limit_s: int = WAIT_S, working: frozenset[str] = frozenset()
+    state: SiteState,
+    limit_s: int = WAIT_S,
+    working: frozenset[str] = frozenset(),
+    unstable: frozenset[str] = frozenset(),
 ) -> list[CommandBlock]:
     """Return the blocks that wait until each running node has at least the expected quorum, votes and links.
 
-    ``working`` names the nodes that a lab has shown to form one membership with quorum.
+    ``working`` and ``unstable`` are the results of a lab, as in ``step_instructions``.
     """
     assessment = assessment_of(state)
-    link_conditions = _link_conditions(assessment)
-    worst = _worst_membership(assessment, working)
+    link_conditions = [] if unstable else _link_conditions(assessment)
+    links = (
+        [NeedRequirement(name=need.name) for need in _healthy_links(assessment)] if link_conditions else []
+    )
+    worst = _worst_membership(assessment, working, unstable)
     blocks = []
-    for votes_condition, nodes in nodes_by_votes_condition(assessment, working).items():
+    for votes_condition, nodes in nodes_by_votes_condition(state, worst).items():
         in_site_order = sorted(nodes, key=state.setting.nodes.index)
         block = await_block(in_site_order, [votes_condition, *link_conditions], limit_s)
-        blocks.append(replace(block, requirements=(_required_votes(nodes, state, worst),)))
+        blocks.append(block.requiring(_required_votes(nodes, state, worst), *links))
     return blocks
 
 
-def nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) -> dict[str, list[str]]:
+def nodes_by_votes_condition(state: SiteState, worst: Membership) -> dict[str, list[str]]:
     """Group the running nodes by the quorum and the votes that they must report."""
-    state, worst = assessment.state, _worst_membership(assessment, working)
     best = _membership_without_faults(_after_restarts(state))
     nodes_by_condition: dict[str, list[str]] = {}
     for node in worst.votes.counts:
@@ -96,12 +104,14 @@ def nodes_by_votes_condition(assessment: Assessment, working: frozenset[str]) ->
     return nodes_by_condition
 
 
-def _worst_membership(assessment: Assessment, working: frozenset[str]) -> Membership:
-    """Return the predicted membership, unless a lab has shown a better one."""
+def _worst_membership(
+    assessment: Assessment, working: frozenset[str], unstable: frozenset[str]
+) -> Membership:
+    """Return the predicted membership, unless a lab has shown a better one or an unfinished repair."""
     predicted = assessment.membership
-    if not working > predicted.quorate:
+    if not unstable and not working > predicted.quorate:
         return predicted
-    pairs = list(combinations(working, 2))
+    pairs = list(combinations(working or predicted.quorate - unstable, 2))
     return derive_membership(assessment.state, pairs, assessment.nodes_with_device(), previous=predicted)
 
 
@@ -123,8 +133,12 @@ def _status_command(config: ClusterConfig) -> str:
 
 
 def _after_restarts(state: SiteState) -> SiteState:
-    """Return the state in which the rebooting nodes are back, because they may be so at any time."""
-    returning = {node: config for node, config in state.files.items() if node in state.restarting}
+    """Return the state in which the rebooting and absent nodes are back, as they may be at any time."""
+    start = state
+    while start.previous is not None:
+        start = start.previous
+    may_return = state.restarting | (start.off & state.off)
+    returning = {node: config for node, config in state.files.items() if node in may_return}
     if not returning:
         return state
     return replace(state, running={**state.running, **returning}, previous=state)
@@ -177,6 +191,11 @@ def _any_of(values: Sequence[object]) -> str:
     return f"({pattern})" if len(values) > 1 else pattern
 
 
+def _healthy_links(assessment: Assessment) -> list[Need]:
+    links = [need for need in assessment.catalogue if need.link is not None]
+    return [need for need in links if assessment.needs[need.name].health in _CONNECTED]
+
+
 def _link_conditions(assessment: Assessment) -> list[str]:
     """Return the conditions that each healthy kronosnet link connects all running nodes."""
     state = assessment.state
@@ -187,7 +206,7 @@ def _link_conditions(assessment: Assessment) -> list[str]:
         return []
     # The state of a link that the user ignores is unknown, and the catalogue omits it.
     links = [need for need in assessment.catalogue if need.link is not None]
-    healthy = [need.link for need in links if assessment.needs[need.name].health in _CONNECTED]
+    healthy = [need.link for need in _healthy_links(assessment)]
     ignores_link = any(is_link_need(name) for name in state.setting.ignored)
     entries = cluster_nodes(configs[0])
     if entries.keys() == state.running.keys() and len(healthy) == len(links) and not ignores_link:

@@ -11,6 +11,7 @@ from multicast_harness._internal.rollouts.procedures.ordering import proxmox
 from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
 from multicast_harness._internal.rollouts.procedures.ordering.steps import StepAction, StepTransition
 from ..model import CommandBlock, Instructions
+from ..requirements import READ_BACK
 from .checks import await_block, health_blocks, nodes_by_votes_condition
 
 
@@ -53,7 +54,7 @@ def with_firewall_stopped(transition: StepTransition, instructions: Instructions
     for service, users in _nodes_by_service(transition, nodes).items():
         stops.append(CommandBlock(devices=users, lines=(service.stop,), notes=(_REPAIR_NOTE,)))
         starts.append(CommandBlock(devices=users, lines=(service.start,)))
-        checks.append(await_block(users, [service.is_running]))
+        checks.append(await_block(users, [service.is_running]).requiring(READ_BACK))
     without_firewall = replace(transition.before, unfiltered=frozenset(nodes), previous=transition.before)
     return replace(
         instructions,
@@ -74,7 +75,7 @@ def _with_undo_without_quorum(transition: StepTransition, instructions: Instruct
         return instructions
     stops, starts = [], []
     # The test counts votes, because a node with quorum may be blocking the node that must restore the file.
-    for has_votes, nodes in nodes_by_votes_condition(assessment_of(after), frozenset()).items():
+    for has_votes, nodes in nodes_by_votes_condition(after, assessment_of(after).membership).items():
         candidates = [node for node in after.setting.nodes if node in nodes and node in affected]
         for service, users in _nodes_by_service(transition, candidates).items():
             stop = f"{has_votes} || {service.stop}"

@@ -25,6 +25,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from .. import files
 from ..files import FileChange, quote
 from ..model import CommandBlock, Instructions, Outline
+from ..requirements import COROSYNC_RUNS, READ_BACK
 from . import services
 from .checks import await_block, has_version, health_blocks, loaded_conditions
 
@@ -105,7 +106,9 @@ def _copies(transition: StepTransition, changes: Sequence[tuple[str, FileChange]
     commands, checks, obstacles = [], [], []
     for node, change in changes:
         commands.append(install_block(node, change))
-        checks.append(CommandBlock(devices=(node,), lines=tuple(files.check_lines(change))))
+        checks.append(
+            CommandBlock(devices=(node,), lines=tuple(files.check_lines(change))).requiring(READ_BACK)
+        )
         obstacles += files.file_obstacles(change)
 
     # A reload affects all nodes, so the undo restores every file first.
@@ -340,7 +343,7 @@ def loaded_blocks(
     blocks = []
     for node in changed_nodes(before, after):
         conditions = loaded_conditions(node, old=before.running[node], new=expected_configs[node])
-        blocks.append(await_block([node], conditions))
+        blocks.append(await_block([node], conditions).requiring(COROSYNC_RUNS))
     return blocks
 
 

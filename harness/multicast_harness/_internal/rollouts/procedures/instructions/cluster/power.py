@@ -9,6 +9,7 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.text import join_names
 from ..model import CommandBlock, CommandKind, Outline
 from ..networks import NO_PENDING_CHANGES
+from ..requirements import READ_BACK
 from . import guests, services
 from .checks import LONG_WAIT_S, await_block
 
@@ -69,7 +70,7 @@ def reboot_checks(earlier: SiteState, devices: Sequence[str]) -> list[CommandBlo
         return []
     # grep also fails if the earlier ID was not recorded.
     has_rebooted = f"grep -qvxFf {_BOOT_ID} {_EARLIER_BOOT_ID}"
-    return [await_block(nodes, [has_rebooted], LONG_WAIT_S)]
+    return [await_block(nodes, [has_rebooted], LONG_WAIT_S).requiring(READ_BACK)]
 
 
 def _manual_block(devices: Sequence[str], line: str) -> CommandBlock:

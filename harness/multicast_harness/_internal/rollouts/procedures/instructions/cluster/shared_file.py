@@ -24,6 +24,7 @@ from multicast_harness._internal.text import join_names
 from .. import files
 from ..files import FileChange, quote
 from ..model import ONLY_WAITS, CommandBlock, Instructions, Outline
+from ..requirements import READ_BACK
 from . import guests, local_files, services
 from .checks import await_block, await_lines, health_blocks
 
@@ -111,11 +112,13 @@ def _distribution_blocks(
 def _distribution_checks(transition: StepTransition, change: FileChange) -> Iterator[CommandBlock]:
     """Yield the checks that the shared file is written, that the nodes receive it, and that they load it."""
     before, after = transition.before, transition.after
-    yield CommandBlock(devices=(transition.reloader,), lines=tuple(files.check_lines(change)))
+    yield CommandBlock(devices=(transition.reloader,), lines=tuple(files.check_lines(change))).requiring(
+        READ_BACK
+    )
     is_received = f"cmp -s {change.path} {local_files.local_path(after.shared_config)}"
     for node in after.running:
         if after.files[node] is after.shared_config:
-            yield await_block([node], [is_received])
+            yield await_block([node], [is_received]).requiring(READ_BACK)
     yield from local_files.loaded_blocks(before, after)
 
 

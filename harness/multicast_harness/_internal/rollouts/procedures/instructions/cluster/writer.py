@@ -17,6 +17,7 @@ from multicast_harness._internal.rollouts.procedures.ordering.steps import (
 from multicast_harness._internal.scenario.cluster_config.editing import with_version
 from multicast_harness._internal.site.cluster import ClusterConfig
 from ..model import CommandBlock, Instructions, Outline
+from ..requirements import COROSYNC_RUNS, READ_BACK, DaemonRequirement
 from . import guests, local_files, power, services, shared_file
 from .applications import application_instructions
 from .checks import LONG_WAIT_S, WAIT_S, await_block, health_blocks, loaded_conditions
@@ -60,7 +61,9 @@ def _part_instructions(part: StepTransition) -> Instructions:
 
 def _fencing(part: StepTransition) -> Instructions:
     before, after = part.before, part.after
-    checks = [await_block([node], services.fencing_conditions(after)) for node in after.running]
+    checks = [
+        await_block([node], services.fencing_conditions(after)).requiring(READ_BACK) for node in after.running
+    ]
     return Instructions(
         commands=tuple(services.fencing_blocks(after, before)),
         checks=tuple(checks),
@@ -79,7 +82,11 @@ def _stop(part: StepTransition) -> Instructions:
     commands += power.power_off_blocks(before, switched_off, restarts=is_restart)
 
     still_powered = [node for node in stopped if node not in after.off]
-    checks = [await_block([node], services.stopped_conditions(after)) for node in still_powered]
+    is_stopped = DaemonRequirement(is_running=False)
+    checks = [
+        await_block([node], services.stopped_conditions(after)).requiring(is_stopped)
+        for node in still_powered
+    ]
     return Instructions(commands=tuple(commands), checks=tuple(checks), undo=tuple(_stop_undo(part)))
 
 
@@ -215,5 +222,5 @@ def _started_checks(
         conditions = list(further)
         conditions += loaded_conditions(node, part.before.last_running(node), config)
         conditions += services.started_conditions(part.after)
-        checks.append(await_block([node], conditions))
+        checks.append(await_block([node], conditions).requiring(COROSYNC_RUNS))
     return tuple(checks)

@@ -1,0 +1,138 @@
+"""Start the hosts that are built from their files with the MTUs and masters that their archives record.
+
+A host keeps these values until its network tool applies other files.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.needs.evidence import listing_of, read_evidence
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.versions import Versions
+from multicast_harness._internal.facts.hosts import Interface
+from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
+from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.hosts import HostInterface, HostNetwork
+from .instructions.file_steps import changed_files
+from .ordering.restarts import usual_tool
+
+_Listing = Mapping[str, Interface]
+
+
+def with_recorded_links(versions: Versions, old: Site) -> Versions:
+    """Return the versions with the recorded values, and with an assumption for each one that NEW discards."""
+    evidence = read_evidence(old) if old.inputs.snapshots else None
+    if evidence is None:
+        return versions
+    start, end, *_ = versions.states
+    states, assumptions = list(versions.states), list(versions.assumptions)
+    for name, host in start.hosts.items():
+        if host.configuration is None or host.configuration.platform is RUNNING_STATE:
+            continue
+        recorded = _as_recorded(host, listing_of(name, evidence.interfaces, old), start)
+        if recorded is host:
+            continue
+        for index, state in enumerate(states):
+            version = state.hosts.get(name)
+            if version is not None and not _runs_network_tool(host, version):
+                version = replace(version, device=recorded.device, down=recorded.down)
+                states[index] = replace(state, hosts={**state.hosts, name: version})
+        if name in end.hosts and _runs_network_tool(host, end.hosts[name]):
+            assumptions += _discarded_mtus(host, recorded, end)
+    return replace(versions, states=tuple(states), assumptions=tuple(assumptions))
+
+
+def _runs_network_tool(old: Host, new: Host) -> bool:
+    return any(usual_tool(change.path) for change in changed_files(old.files, new.files))
+
+
+def _as_recorded(host: Host, listing: _Listing, start: SiteState) -> Host:
+    """Return a host with its listed masters and MTUs, or the same object if they agree with its files."""
+    for listed in listing.values():
+        configured = host.tracer.interfaces.get(listed.name)
+        master = configured.master if configured else ""
+        if listed.master == master:
+            continue
+        if not listed.master and host.tracer.masters(listed.name) and listed.name not in host.down:
+            host = replace(host, down=host.down | {listed.name})  # It carries no frames of its master.
+        elif Card(host.name, listed.name) in start.cables and _is_linux_master(host, listed.master):
+            device = _with_master(host.device, listed.name, listed.master)
+            host = replace(host, device=device, down=host.down - {listed.name})
+
+    mtus = {}
+    for name in _used_interfaces(host):
+        if name in listing and listing[name].is_enabled and (mtu := listing[name].mtu):
+            mtus[name] = mtu
+    if all(mtu == host.tracer.mtu(name) for name, mtu in mtus.items()):
+        return host
+    return replace(host, device=_with_mtus(host.device, mtus))
+
+
+def _is_linux_master(host: Host, name: str) -> bool:
+    return (name in host.device.bridges or name in host.device.lags) and not host.interface(name).is_ovs
+
+
+def _used_interfaces(host: Host) -> Iterator[str]:
+    for paths in host.exits.values():
+        for path in paths:
+            yield from host.devices_on(path.layers)
+
+
+def _with_master(device: Device, card: str, master: str) -> Device:
+    """Return a device in which a card belongs to one bridge or bond, and to no other."""
+
+    def members(name: str, configured: list[str]) -> list[str]:
+        others = [member for member in configured if member != card]
+        return [*others, card] if name == master else others
+
+    interfaces = dict(device.network.interfaces)
+    interface = interfaces.get(card, HostInterface(name=card, flags=("UP",)))
+    interfaces[card] = replace(interface, master=master)
+    return replace(
+        device,
+        network=HostNetwork(interfaces.values()),
+        bridges={
+            name: replace(each, ports=members(name, each.ports)) for name, each in device.bridges.items()
+        },
+        lags={name: replace(each, members=members(name, each.members)) for name, each in device.lags.items()},
+    )
+
+
+def _with_mtus(device: Device, mtus: Mapping[str, int]) -> Device:
+    """Return a device with MTUs that, like those of hooks, do not depend on the network tool."""
+    interfaces, members = [], {}
+    for name, interface in device.network.interfaces.items():
+        interfaces.append(replace(interface, mtu=mtus.get(name, interface.mtu)))
+        members[name] = [member.name for member in device.network.members(interface)]
+    tooling = replace(device.tooling, hook_mtus={*device.tooling.hook_mtus, *mtus})
+    return replace(device, network=HostNetwork(interfaces, members), tooling=tooling)
+
+
+def _discarded_mtus(configured: Host, recorded: Host, end: SiteState) -> Iterator[Assumption]:
+    """Yield an assumption for each MTU that only the running state has, although the peers rely on it."""
+    assert configured.configuration is not None
+    for own in recorded.addresses:
+        mtu = _mtu_in_subnet(recorded, own)
+        new_mtu = _mtu_in_subnet(end.hosts[recorded.name], own)
+        is_unsaved = _mtu_in_subnet(configured, own) == new_mtu and 0 < new_mtu < mtu
+        if is_unsaved and any(_mtu_in_subnet(peer, own) > new_mtu for peer in end.hosts.values()):
+            reason = (
+                f"{own.interface} of {recorded.name} runs with the MTU {mtu}, which applying its files "
+                f"lowers to {new_mtu}; specify the MTU in NEW"
+            )
+            file = configured.configuration.ledger.source
+            yield AssumptionCode.UNSAVED_SETTING.assumption(file=file, reason=reason)
+
+
+def _mtu_in_subnet(host: Host, address: OwnAddress) -> int:
+    """Return the MTU of a host's path into the subnet of an address, or 0 if it has no such path."""
+    for own in host.addresses:
+        if own.value.network == address.value.network:
+            return min((path.mtu for path in host.exits[own.interface]), default=0)
+    return 0
