@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -55,7 +55,10 @@ class SiteLayout:
             cable = self.cables.get(card)
             if cable is not None and cable.switch == name and cable.port:
                 bridges.add(switch.group(cable.port).bridge)
-        return with_only_bridge(switch.device, bridges.pop()) if len(bridges) == 1 else switch.device
+        if len(bridges) != 1:
+            return switch.device
+        # The other bridges still connect their ports.
+        return replace(with_only_bridge(switch.device, bridges.pop()), bridges=switch.device.bridges)
 
 
 @dataclass(slots=True, kw_only=True)

@@ -60,6 +60,8 @@ class NeedProbes:
 
     def add_ping(self, at_s: int, sender: str, ping: PingRequirement, assessment: Assessment) -> None:
         """Probe the path of a runbook's ping with a UDP packet of its size, unless a filter may drop that."""
+        if any(len(switch.device.bridges) > 1 for switch in assessment.state.switches.values()):
+            return  # A lab joins the bridges of a switch, so a card with another MTU may answer for the peer.
         connection = Connection(
             sender=sender,
             receiver=ping.peer,

@@ -201,10 +201,10 @@ def _full_stop(
             rollout.add(verb, name)
     for words in _host_steps(rollout.state, target):
         rollout.add(verb, *words)
-    nodes = list(cluster_nodes(goal.config))
+    nodes = [node for node in cluster_nodes(goal.config) if node not in start.off]
     all_have_new_file = all(is_same_config(start.files.get(node), goal.config) for node in nodes)
     if not all_have_new_file:
-        rollout.add_step(_copy_to_all(verb, goal.config))
+        rollout.add_step(_copy_to(nodes, verb, goal.config))
 
     members = [node for node in nodes if not proxmox.must_join(start, node)]
     rollout.add("start", "corosync", "on", *members)
@@ -243,11 +243,10 @@ def _is_safe(transitions: Sequence[StepTransition]) -> bool:
     return True
 
 
-def _copy_to_all(verb: str, config: ClusterConfig) -> RolloutStep:
-    operations = (
-        Operation(action=StepAction.COPY, device=node, config=config) for node in cluster_nodes(config)
-    )
-    return RolloutStep(text=f"{verb} {config.file_name} on all", operations=tuple(operations))
+def _copy_to(nodes: Sequence[str], verb: str, config: ClusterConfig) -> RolloutStep:
+    operations = (Operation(action=StepAction.COPY, device=node, config=config) for node in nodes)
+    names = "all" if len(nodes) == len(cluster_nodes(config)) else " ".join(nodes)
+    return RolloutStep(text=f"{verb} {config.file_name} on {names}", operations=tuple(operations))
 
 
 def find_rollback(parser: StepParser, state: SiteState) -> RolloutProcedure:
