@@ -44,6 +44,9 @@ def test_expiring_memberships_on_one_of_two_bridges_are_observed_for_a_query_int
     result = rehearse(*write_short_membership(tmp_path), lab=False)
     assert result.need_states[0] == ("quorum", "broken", "healthy")
     assert first_slot(result).cycle_s == 125
+    after_merge = result.runbook.steps[0].commands[-1]
+    assert after_merge.devices == ("n1", "n2", "n3")
+    assert any("systemctl start corosync" in line for line in after_merge.lines)
     assert AssumptionCode.START_MISMATCH not in codes(result)
 
 
@@ -117,7 +120,7 @@ def recovery_blocks(tmp_path_factory):
 
 @pytest.mark.parametrize(
     ("runs", "quorate", "verbs"),
-    [("true", "Yes", []), ("false", "Yes", ["start"]), ("true", "No", ["stop", "start"])],
+    [("true", "Yes", []), ("false", "", ["stop", "start"]), ("true", "No", ["stop", "start"])],
 )
 def test_repaired_node_gets_a_new_corosync_only_if_it_needs_one(recovery_blocks, runs, quorate, verbs):
     script = [

@@ -51,7 +51,7 @@ class StepRecords:
 
     def link_states(self, card: Card) -> set[PortStatus]:
         """Return the states of a card's switch port and of its link in a LAG. A direct cable has none."""
-        adapter = f"{card.host}.{card.name}"
+        adapter = self._adapter(card)
         ports = set()
         for port in self._history.plan.network_at(self._at_s).live_ports:
             if any(member.host == adapter for member in port.members):
@@ -67,7 +67,7 @@ class StepRecords:
         sources: set[str] = set()
         for card in self._slot.transition.after.multicast_cards:
             if card.host == node:
-                queries = self._history.queries.get(f"{node}.{card.name}", ())
+                queries = self._history.queries.get(self._adapter(card), ())
                 sources.update(query.source for query in queries if self._is_recent(query, within_s))
         # A card records no tags, so the switches show which queries belong to other VLANs.
         own: set[str] = set()
@@ -89,6 +89,12 @@ class StepRecords:
         """Return whether the snooping table of a switch contains a group in a VLAN."""
         log = self._history.switches
         return any(group in log.tables_at(name, self._at_s).groups for name in self._domains(switch, vlan))
+
+    def _adapter(self, card: Card) -> str:
+        """Return the plan's name for a card. The only card of a node has the name of that node."""
+        return next(
+            host.name for host in self._history.plan.hosts if Card(host.owner, host.interface) == card
+        )
 
     def _domains(self, switch: str, vlan: int) -> Iterator[str]:
         """Yield the plan's names for a VLAN of a switch. In a lab, one MLAG peer forwards for both."""
