@@ -44,6 +44,7 @@ def test_expiring_memberships_on_one_of_two_bridges_are_observed_for_a_query_int
     result = rehearse(*write_short_membership(tmp_path), lab=False)
     assert result.need_states[0] == ("quorum", "broken", "healthy")
     assert first_slot(result).cycle_s == 125
+    assert result.runbook.trial.scenario.sections["traffic"]["cluster"]["size"] == 1500
     after_merge = result.runbook.steps[0].commands[-1]
     assert after_merge.devices == ("n1", "n2", "n3")
     assert any("systemctl start corosync" in line for line in after_merge.lines)

@@ -43,14 +43,13 @@ from .network import LinkName, RehearsalNetwork, uses_multicast
 from .probes import NeedProbes
 from .schedule import FIREWALL_ACTIONS, NETWORK_ACTIONS, SMALL_CLUSTER, Slot
 from .switch_outages import outage_steps
-from .token_limits import FEWER_ROTATIONS, PACED_TOKEN, idle_rotation_section, pacing_commands
+from .token_limits import FEWER_ROTATIONS, PACED_TOKEN, idle_rotation_section, message_bytes, pacing_commands
 
 CLUSTER = "cluster"
 
 _SHUTDOWN_S = 2.0
 _JOIN_S = 5
 """The time within which corosync joins its group."""
-_MESSAGE_BYTES = 8000
 _HOST_SYSCTLS = (
     "ipv4.conf.all.rp_filter=0",
     "ipv4.conf.default.rp_filter=0",
@@ -133,7 +132,7 @@ class RehearsalScenario:
             cards.update(f"{card.host}.{card.name}" for card in state.multicast_cards)
         expectations = list(self.sections.get("expect", ()))
         if cards:  # A host records its queries only for an expectation.
-            expectations.append(OneLine(queries=tuple(sorted(cards)), count={"at_least": 1}))
+            expectations.append({"queries": sorted(cards), "count": {"at_least": 1}})
         return {**self.sections, "expect": BlockList(expectations), "seed": seed}
 
     @cached_property
@@ -209,7 +208,7 @@ class RehearsalScenario:
             "corosync": self.nodes,
             "tool": "system",
             "messages": "0.5/s" if is_expensive else "1/s",
-            "size": _MESSAGE_BYTES,
+            "size": message_bytes(self._states),
         }
         ageing_s = self.slots[0].ageing_s
         if ageing_s:

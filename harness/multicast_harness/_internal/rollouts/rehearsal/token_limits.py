@@ -1,4 +1,4 @@
-"""Limit the rotations of corosync's token, which account for most of a rehearsal's CPU time."""
+"""Limit the token rotations and messages of corosync, which account for most of a rehearsal's CPU time."""
 
 from __future__ import annotations
 
@@ -8,8 +8,10 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command
 
+_MESSAGE_BYTES = 8000
 _IDLE_ROTATIONS = 8
 """The rotations after the last message, which are 30 by default.
 
@@ -36,13 +38,32 @@ def idle_rotation_section(config: ClusterConfig, states: Sequence[SiteState]) ->
     """
     times = config.times
     counts = (times.seqno_unchanged_const, times.miss_count_const, times.fail_recv_const)
-    if any(count is not None for count in counts):
+    if any(count is not None for count in counts) or any(map(_has_firewall_limit, states)):
         return ""
-    for state in states:
-        firewalls = (state.firewall(host) for host in state.hosts)
-        if any(firewall and firewall.has_rate_limit for firewall in firewalls):
-            return ""
     return f"totem {{\n  seqno_unchanged_const: {_IDLE_ROTATIONS}\n}}\n"
+
+
+def message_bytes(states: Sequence[SiteState]) -> int:
+    """Return the size of the messages. Over multicast, one full packet suffices unless a rate is limited."""
+    for state in states:
+        if _has_firewall_limit(state) or _has_storm_control(state):
+            return _MESSAGE_BYTES
+        for config in state.running.values():
+            if not config.transport.needs_multicast or (config.net_mtu or 0) > STANDARD_MTU:
+                return _MESSAGE_BYTES
+    return STANDARD_MTU
+
+
+def _has_firewall_limit(state: SiteState) -> bool:
+    firewalls = (state.firewall(host) for host in state.hosts)
+    return any(firewall and firewall.has_rate_limit for firewall in firewalls)
+
+
+def _has_storm_control(state: SiteState) -> bool:
+    for switch in state.switches.values():
+        if any(port.storm_control is not None for port in switch.ports.values()):
+            return True
+    return False
 
 
 def pacing_commands(card: str, node_count: int) -> list[LinuxCommand]:
