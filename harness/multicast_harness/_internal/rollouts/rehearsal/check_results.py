@@ -160,8 +160,9 @@ def _interfaces_towards(host: Host, address: Address) -> Iterator[str]:
 
 def _missing_query(required: QueryRequirement, node: str, result: StepResult) -> str:
     slot, state = result.slot, result.slot.transition.after
-    # The lab may begin the next step before a query is due.
-    if result.records is None or slot.check_s - slot.at_s < required.limit_s:
+    # The next step may begin before a query is due, and a card does not receive its host's own queries.
+    is_recorded = slot.check_s - slot.at_s >= required.limit_s and not state.hosts[node].querier_bridges
+    if result.records is None or not is_recorded:
         predicted = MulticastDelivery(state).received_queries(node)
         sources = set(predicted.sources) if predicted and predicted.interval_s <= required.limit_s else set()
     else:
