@@ -116,7 +116,9 @@ def _sysctl_commands(host_state: HostNetworkState) -> dict[str, list[LinuxComman
 
 
 def _is_policy_route(route: Route) -> bool:
-    """Return whether a route is in a table that only a routing rule uses, and has a single next hop."""
+    """Return whether a route rejects packets, or has one next hop in a table that only a rule uses."""
+    if route.type in {"blackhole", "unreachable", "prohibit"}:
+        return True
     table = route.options.get("table", "main")
     is_multipath = bool(route.nexthops)
     return table not in {"main", "local"} and not is_multipath

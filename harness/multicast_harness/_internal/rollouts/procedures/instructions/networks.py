@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.host_files import HOSTS_FILE
@@ -18,6 +19,7 @@ from . import activation
 from .file_steps import Loading, SplitBlock, changed_files, file_instructions, split_block
 from .files import PRIVATE_MODE, FileChange
 from .kernel_checks import kernel_checks, shows, with_functions
+from .live_commands import live_network_instructions
 from .model import CommandBlock, CommandKind, Instructions
 from .requirements import READ_BACK
 
@@ -75,6 +77,14 @@ def _manual_block(host: Host, action: str) -> CommandBlock:
 
 def _changed_host(old: Host, new: Host, state: SiteState) -> Instructions:
     """Return the instructions that install a host's changed files, or else ask for a change by hand."""
+    live = live_network_instructions(old, new)
+    if live is None:
+        return _install_files(old, new, state)
+    file_changes, obstacles = _file_changes(old, new)
+    return live.then(_install_files(old, new, state)) if file_changes or obstacles else live
+
+
+def _install_files(old: Host, new: Host, state: SiteState) -> Instructions:
     restarts = decide_restarts(old, new, state)
     network_change = restarts.change
     file_changes, obstacles = _file_changes(old, new)
@@ -124,7 +134,7 @@ def _file_changes(old: Host, new: Host) -> tuple[list[FileChange], list[str]]:
             is_private = _PRIVATE_FILE.search(change.path)
             mode = PRIVATE_MODE if is_private else change.mode
             changes.append(replace(change, mode=mode))
-        elif change.path != HOSTS_FILE:
+        elif change.path not in {HOSTS_FILE, LIVE_NETWORK}:
             obstacles.append(
                 f"{change.path} of {new.name} changes, but the runbook cannot activate this file"
             )
