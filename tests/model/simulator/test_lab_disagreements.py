@@ -304,3 +304,10 @@ def test_invalid_switch_beside_a_port_delay_is_a_validation_error():
     )
     with pytest.raises(ScenarioError, match="no-such-profile"):
         verdict_of(network, STREAM, "deliver: s, result: all")
+
+
+def test_queries_of_a_bridge_are_an_assumption_after_a_node_restarts():
+    network = one_switch(f"profile: linux-bridge, {QUERIER}")
+    expectation = "queries: n3, from: 32s, count: {at_least: 1}"
+    verdict = verdict_of(network, STREAM, expectation, "{at: 30s, restart_node: n2}")
+    assert random_causes(verdict) == ["bridge-timer"]

@@ -41,6 +41,7 @@ HEAVY_LOSS = 0.05
 """The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""
 _BRIDGE_LATENESS_S = 1.25
 """A bridge's timers expire up to an eighth late, and it floods for 10 s after the first query."""
+_LINK_CHANGES = (ActionKind.LINK_UP, ActionKind.RESTART_NODE, ActionKind.TOPOLOGY_CHANGE)
 _SIGMAS = 3.0
 _MAX_TRACED_PAIRS = 48
 _DEFAULT_RESPONSE_S = 10.0
@@ -221,7 +222,7 @@ class RandomOutcomes:
         ]
         if isinstance(expectation, ExpectQueries):
             has_querier = any(name in domain.switches and domain.switches[name].queriers for name in bridges)
-            return has_querier and domain.saw(ActionKind.LINK_UP, ActionKind.TOPOLOGY_CHANGE)
+            return has_querier and domain.saw(*_LINK_CHANGES)
         # Find the first datagram that must be pruned. It still arrives if the bridge floods slightly longer.
         if not isinstance(expectation, ExpectStop | ExpectDelivery):
             return False
