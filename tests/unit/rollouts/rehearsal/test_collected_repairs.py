@@ -111,6 +111,14 @@ def test_absent_node_withholds_the_pass_only_if_it_could_not_rejoin(tmp_path, ch
     assert (AssumptionCode.ABSENT_NODE in codes(result)) == changes_transport
 
 
+@pytest.mark.parametrize(("flags", "cards"), [(DOWN, {"eth1"}), (WORKING, set())])
+def test_carrier_of_a_disabled_card_is_an_assumption(tmp_path, flags, cards):
+    node = {INTERFACES: interfaces_file(3, starts=False), **listings(3, flags)}
+    result = predict(tmp_path, WITHOUT_N3, {3: node}, interfaces_file(3))
+    guesses = [item for item in result.assumptions if item.code is AssumptionCode.LINK_PORTS]
+    assert {item.parameter("card") for item in guesses} == cards
+
+
 @pytest.fixture(scope="module")
 def recovery_blocks(tmp_path_factory):
     missing_auto = {INTERFACES: interfaces_file(3, starts=False), **listings(3, DOWN)}

@@ -33,9 +33,11 @@ def with_recorded_links(versions: Versions, old: Site) -> Versions:
     start, end, *_ = versions.states
     states, assumptions = list(versions.states), list(versions.assumptions)
     for name, host in start.hosts.items():
+        listing = listing_of(name, evidence.interfaces, old)
+        assumptions += _unseen_carriers(name, listing, end)
         if host.configuration is None or host.configuration.platform is RUNNING_STATE:
             continue
-        recorded = _as_recorded(host, listing_of(name, evidence.interfaces, old), start)
+        recorded = _as_recorded(host, listing, start)
         if recorded is host:
             continue
         for index, state in enumerate(states):
@@ -46,6 +48,14 @@ def with_recorded_links(versions: Versions, old: Site) -> Versions:
         if name in end.hosts and _runs_network_tool(host, end.hosts[name]):
             assumptions += _discarded_mtus(host, recorded, end)
     return replace(versions, states=tuple(states), assumptions=tuple(assumptions))
+
+
+def _unseen_carriers(host: str, listing: _Listing, end: SiteState) -> Iterator[Assumption]:
+    """Yield an assumption for each card that NEW uses, but whose carrier is unknown because it is down."""
+    for name, listed in listing.items():
+        if not listed.is_enabled and Card(host, name) in end.switching.port_of:
+            reason = f"{name} of {host} is disabled in the archive, and is assumed to get a carrier"
+            yield AssumptionCode.LINK_PORTS.assumption(file="cluster", reason=reason, node=host, card=name)
 
 
 def _runs_network_tool(old: Host, new: Host) -> bool:
