@@ -311,3 +311,10 @@ def test_queries_of_a_bridge_are_an_assumption_after_a_node_restarts():
     expectation = "queries: n3, from: 32s, count: {at_least: 1}"
     verdict = verdict_of(network, STREAM, expectation, "{at: 30s, restart_node: n2}")
     assert random_causes(verdict) == ["bridge-timer"]
+
+
+@pytest.mark.parametrize(("end", "subjects"), [("11.3s", ["short-outage"]), ("11s", [])])
+def test_narrowly_survived_outage_is_an_assumption(end, subjects):
+    timeline = f"{{at: 10s, pause: n3}}, {{at: {end}, resume: n3}}"
+    verdict = verdict_of(one_switch(), CLUSTER, "cluster: ring, at: 30s, since: 8s, new_rings: 0", timeline)
+    assert races(verdict) == subjects

@@ -6,6 +6,7 @@ messages. The margins in this module come from the benchmark ``agreement.format_
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
@@ -15,9 +16,10 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.types.impairment import FrameKind
-from multicast_harness._internal.plan.types.model import Expectation, ExpectCluster
+from multicast_harness._internal.plan.types.model import ActionKind, Expectation, ExpectCluster
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.site.cluster import Transport
 from ..availability import Availability, Period, clipped
 from ..host_load import end_time_s
 from ..model import Status, Verdict
@@ -31,6 +33,12 @@ _MARGIN_TOKENS = 0.3
 """The time by which corosync's events differ from those of the built-in node, in token timeouts."""
 _FAILED_FIRST_MERGES = 2
 """The number of attempts that can fail while three or more nodes start at the same time."""
+_SAFE_OUTAGE_TOKENS = 0.6
+"""The outage that a ring survives at any phase of the token's retransmissions, in token timeouts."""
+_SAFE_KNET_OUTAGE_TOKENS = 0.2
+"""The corresponding outage for kronosnet, where one lost ping can take a link down."""
+_OUTAGE_STARTS = frozenset({ActionKind.LINK_DOWN, ActionKind.SILENCE, ActionKind.PARTITION, ActionKind.PAUSE})
+_OUTAGE_ENDS = frozenset({ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.HEAL, ActionKind.RESUME})
 _REASONS = {
     "unstable-ring": "the nodes keep forming new rings, and races decide when corosync forms each ring and "
     "which nodes it excludes",
@@ -40,6 +48,7 @@ _REASONS = {
     "before it learns the group can delay their first rings",
     "tracked-token": "a firewall accepts the token only in one conntrack state, which depends on the order "
     "in which the nodes join",
+    "short-outage": "the ring narrowly survives an outage, which depends on the phase of corosync's timers",
     "lossy-link": "random loss decides when corosync loses its token or a link",
     "event-time": "the result changes if corosync reacts slightly sooner or later, or needs further attempts "
     "to merge its rings",
@@ -80,6 +89,8 @@ class ClusterRaces:
             subject = "tracked-token"
         elif clipped(self._lossy_periods(), *window):
             subject = "lossy-link"
+        elif _counts_rings(expectation) and clipped(self._narrowly_survived_outages, *window):
+            subject = "short-outage"
         elif self._depends_on_event_times(verdict):
             subject = "event-time"
         else:
@@ -155,6 +166,23 @@ class ClusterRaces:
             if is_heavy or any(from_s <= at_s <= until_s for at_s in failures_s):
                 yield from_s, until_s + self._detection_s
 
+    @cached_property
+    def _narrowly_survived_outages(self) -> list[Period]:
+        """The periods in which an outage of about a token timeout could have broken the ring, but did not."""
+        token_s, actions = self._cluster.token_s, self._history.plan.actions
+        is_knet = self._cluster.transport is Transport.KNET
+        safe_s = token_s * (_SAFE_KNET_OUTAGE_TOKENS if is_knet else _SAFE_OUTAGE_TOKENS)
+        ends_s = sorted(action.at_s for action in actions if action.kind in _OUTAGE_ENDS)
+        losses_s = sorted(event.at_s for event in self._events if isinstance(event, ClusterLost))
+        periods = []
+        for action in actions:
+            if action.kind not in _OUTAGE_STARTS:
+                continue
+            from_s, until_s = action.at_s, action.at_s + token_s + self._margin_s
+            if _has_time(ends_s, from_s + safe_s, until_s) and not _has_time(losses_s, from_s, until_s):
+                periods.append((from_s, until_s))
+        return periods
+
     def _depends_on_event_times(self, verdict: Verdict) -> bool:
         expectation = verdict.expectation
         if isinstance(expectation, ExpectCluster):
@@ -225,6 +253,14 @@ def _start_time_s(expectation: Expectation) -> float:
     if expectation.new_rings is None and expectation.longest_pause_s is None and expectation.fenced is None:
         return expectation.at_s
     return expectation.since_s
+
+
+def _has_time(sorted_times_s: list[float], after_s: float, until_s: float) -> bool:
+    return bisect_right(sorted_times_s, after_s) < bisect_right(sorted_times_s, until_s)
+
+
+def _counts_rings(expectation: Expectation) -> bool:
+    return isinstance(expectation, ExpectCluster) and expectation.new_rings is not None
 
 
 def _depends_on_membership(expectation: Expectation) -> bool:
