@@ -318,3 +318,21 @@ def test_narrowly_survived_outage_is_an_assumption(end, subjects):
     timeline = f"{{at: 10s, pause: n3}}, {{at: {end}, resume: n3}}"
     verdict = verdict_of(one_switch(), CLUSTER, "cluster: ring, at: 30s, since: 8s, new_rings: 0", timeline)
     assert races(verdict) == subjects
+
+
+@pytest.mark.parametrize(
+    ("second_switch", "rp_filter", "timeline", "causes"),
+    [
+        ("a", 1, "", ["arp-flux"]),
+        ("a", 0, "", []),
+        ("a", 0, "{at: 10s, link_down: n2.eth1}", ["path-change"]),
+        ("b", 1, "{at: 10s, link_down: n2.eth1}", []),
+    ],
+)
+def test_two_interfaces_in_one_broadcast_domain_depend_on_arp(second_switch, rp_filter, timeline, causes):
+    network = (
+        "switches: {a: {profile: class-d}, b: {profile: class-d}}, nodes: {n1: {on: a}, "
+        f"n2: {{nics: {{eth0: {{on: a}}, eth1: {{on: {second_switch}}}}}, rp_filter: {rp_filter}}}}}"
+    )
+    verdict = verdict_of(network, CLUSTER, "cluster: ring, at: 30s, ring: whole", timeline)
+    assert parameters_of_pass(verdict, AssumptionCode.PERMANENT_NEIGHBOURS, "cause") == causes

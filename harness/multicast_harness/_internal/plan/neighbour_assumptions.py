@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
+from itertools import combinations
 
 from ..assumptions import AssumptionCode
 from ..net.protocols.dialect import Dialect
@@ -15,7 +16,8 @@ from .neighbours import has_unknown_behaviour, unicast_traffic
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.devices import HostCommand
 from .types.impairment import FrameKind
-from .types.model import ActionKind, End, ImpairedEnd, Plan
+from .types.model import ActionKind, End, ImpairedEnd, Plan, PlanHost
+from .types.multicast_paths import find_domains
 
 _PROBES_S = 2.0
 """The shortest loss that can make an entry fail, because it covers all three unicast probes (arp(7))."""
@@ -32,6 +34,8 @@ _REASONS = {
     "ipv6-multicast": "real hosts lose IPv6 unicast if snooping, a filter or a link drops their multicast "
     "neighbour solicitations",
     "vxlan": "real hosts lose unicast if the VXLAN's multicast group does not carry their requests",
+    "arp-flux": "a real node answers for all of its addresses on each interface in a broadcast domain, which "
+    "decides where its filters receive the packets",
     "unplanned": "hosts, programs or ports in this lab can change a path or an address",
 }
 _PERMANENT = "permanent neighbour entries replace ARP and neighbour discovery, but "
@@ -55,7 +59,8 @@ def neighbour_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
         return
     traffic = tuple(versions)
     first: dict[str, _Cause] = {}
-    for cause in sorted((*_settings(plan), *_path_changes(plan), *_losses(plan)), key=lambda item: item.at_s):
+    causes = (*_settings(plan), *_path_changes(plan), *_losses(plan), *_arp_flux(plan))
+    for cause in sorted(causes, key=lambda item: item.at_s):
         first.setdefault(cause.name, cause)
     for cause in first.values():
         yield _permanent(plan, cause, traffic)
@@ -112,6 +117,28 @@ def _path_changes(plan: Plan) -> Iterator[_Cause]:
         is_link_up = action.kind is ActionKind.LINK_UP and action.ends
         is_command = action.kind is ActionKind.LINUX and action.commands and action.at_s > 0
         if is_link_up or is_command or action.kind in _FAILOVERS:
+            yield _Cause("path-change", action.at_s, action.line)
+
+
+def _arp_flux(plan: Plan) -> Iterator[_Cause]:
+    """Yield the filters and failures that concern a node with two interfaces in one broadcast domain."""
+    interfaces: dict[str, list[PlanHost]] = {}
+    for host in plan.hosts:
+        if host.node:
+            interfaces.setdefault(host.owner, [plan.host(host.owner)]).append(host)
+    domains = find_domains((host.switch for own in interfaces.values() for host in own), plan.links)
+    sharing: list[PlanHost] = []
+    for own in interfaces.values():
+        for first, second in combinations(own, 2):
+            if first.name != second.name and second.switch in domains[first.switch]:
+                sharing += (first, second)
+    if not sharing:
+        return
+    if any(host.strict_reverse_path or host.firewall for host in sharing):
+        yield _Cause("arp-flux")
+    for action in plan.actions:
+        # The other interface can take over the addresses of a failed interface, or lose its own.
+        if action.kind in {ActionKind.LINK_DOWN, ActionKind.SILENCE}:
             yield _Cause("path-change", action.at_s, action.line)
 
 
