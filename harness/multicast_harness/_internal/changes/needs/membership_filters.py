@@ -37,7 +37,7 @@ def membership_filter(
     """Evaluate the queries from some sources and the reports for a group. Return None if all of them pass."""
     commands = []
     drops: list[tuple[Direction, Decision]] = []
-    for direction, packet in _messages(address, group, query_sources):
+    for direction, packet in membership_messages(address, group, query_sources):
         decision = firewall.decide(direction, packet)
         if not decision.passes:
             commands.append(_drop_command(direction, packet))
@@ -63,7 +63,7 @@ def membership_filter(
     )
 
 
-def _messages(
+def membership_messages(
     address: OwnAddress, group: Address, query_sources: Sequence[Address]
 ) -> Iterator[tuple[Direction, Packet]]:
     """Yield a general query from each source, and a report of each protocol version."""

@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
-from ipaddress import IPv4Network, IPv6Network
+from ipaddress import IPv4Network, IPv6Network, ip_address
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -20,6 +20,8 @@ from multicast_harness._internal.analysis.explanation.trace import explain
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Queried
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
+from multicast_harness._internal.analysis.verdicts.paths import egress_ports
+from multicast_harness._internal.analysis.verdicts.switch_activity import replay
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.predict import Prediction, predict
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of, vendor_defaults
@@ -77,6 +79,8 @@ class _Delivery:
     """The result of a simulation. ``explanation`` describes the most typical of the ``losses``.
 
     ``unconnected`` holds the pairs that lose unicast too, and ``error`` states why no simulation ran.
+    ``registered`` holds the switches between the nodes that keep members for the group, and ``unregistered``
+    those that snoop without any.
     """
 
     losses: Mapping[Pair, DeliveryLoss] = field(default_factory=dict)
@@ -84,6 +88,8 @@ class _Delivery:
     explanation: str = ""
     query_sources: tuple[Address, ...] = ()
     query_interval_s: float = 0.0
+    registered: frozenset[str] = frozenset()
+    unregistered: frozenset[str] = frozenset()
     error: str = ""
 
 
@@ -93,6 +99,7 @@ class _SubnetResult:
 
     members: Mapping[str, OwnAddress]
     trial: _Trial
+    filtered_trial: _Trial
     unfiltered: _Delivery
     filtered: _Delivery
     filters: Mapping[str, MembershipFilter]
@@ -148,21 +155,45 @@ class MulticastDelivery:
         A default counts as tested if ``old_connection`` works, and would also be lost without that default.
         """
         result = self._result(connection)
-        if result is None or result.unfiltered.losses or result.unfiltered.error:
+        if result is None or result.filtered.losses or result.filtered.error:
             return None
         before = None if old_connection is None else old._result(old_connection)
-        tested = None if before is None or before.unfiltered.losses else before.trial
-        if tested == result.trial:
+        tested = None if before is None or before.filtered.losses else before.filtered_trial
+        if tested == result.filtered_trial:
             return None
-        for assumption in _used_defaults(result.trial):
+        for assumption in _used_defaults(result.filtered_trial):
             _, setting = unknown_of(assumption)
             if setting not in _FLOODING:
                 continue
             for alternative in _alternatives(assumption):
-                is_lost = _has_losses(result.trial, alternative)
+                is_lost = _has_losses(result.filtered_trial, alternative)
                 if is_lost and (tested is None or not _has_losses(tested, alternative)):
                     return assumption
         return None
+
+    def lapsed_memberships(
+        self, connection: Connection, old: MulticastDelivery, old_connection: Connection | None
+    ) -> str:
+        """Describe how a snooping switch loses the members that it has in OLD, if flooding hides the loss.
+
+        Return an empty string otherwise. Such flooding ends as soon as any host reports the group.
+        """
+        result = self._result(connection)
+        if result is None or old_connection is None:
+            return ""
+        if result.filtered.losses or not result.filtered.unregistered:
+            return ""
+        before = old._result(old_connection)
+        if before is None or before.filtered.registered.isdisjoint(result.filtered.unregistered):
+            return ""
+        text = f"the memberships of {connection.group} are no longer refreshed"
+        cause = next(iter(result.filters.values()), None)
+        return text if cause is None else f"{text}, because {cause.reason}"
+
+    def has_querier(self, connection: Connection) -> bool:
+        """Return whether the simulation of a connection's subnet contains a querier."""
+        result = self._result(connection)
+        return result is not None and bool(result.unfiltered.query_sources)
 
     def used_defaults(self, connection: Connection) -> tuple[Assumption, ...]:
         """Return the unverified vendor defaults on which the multicast of a connection's subnet depends."""
@@ -293,9 +324,14 @@ class MulticastDelivery:
                 filters[name] = host_filter
         firewalls = tuple((name, filters[name].commands) for name in filters)
         # Without any filter, the trial is unchanged and its result comes from the cache.
-        filtered = _simulate(trial._replace(firewalls=firewalls))
+        filtered_trial = trial._replace(firewalls=firewalls)
         return _SubnetResult(
-            members=members, trial=trial, unfiltered=unfiltered, filtered=filtered, filters=filters
+            members=members,
+            trial=trial,
+            filtered_trial=filtered_trial,
+            unfiltered=unfiltered,
+            filtered=_simulate(filtered_trial),
+            filters=filters,
         )
 
     def _members(self, subnet: _Subnet) -> dict[str, OwnAddress]:
@@ -337,7 +373,23 @@ def _simulate(trial: _Trial) -> _Delivery:
     if prediction.outcome.error is not None:
         return _Delivery(error=str(prediction.outcome.error))
     # An explanation is slow, and a loss that only the firewalls cause needs none.
-    return _summarise(plan, prediction, explains_losses=not trial.firewalls)
+    delivery = _summarise(plan, prediction, explains_losses=not trial.firewalls)
+    return _with_registrations(delivery, trial, prediction)
+
+
+def _with_registrations(delivery: _Delivery, trial: _Trial, prediction: Prediction) -> _Delivery:
+    """Add the switches that do and do not have members for the group in the second half of the hour."""
+    history = History(prediction.records, prediction.outcome.plan)
+    group, nodes = trial.workload.group, frozenset(trial.members)
+    protocol = Dialect.of(ip_address(group)).name.lower()
+    registered, unregistered = set(), set()
+    for name, ports in egress_ports(history.plan, nodes, nodes).items():
+        activity = replay(history.switches.until(name, HOUR_S), protocol, [group], ports, HOUR_S / 2)
+        if activity.unregistered:
+            unregistered.add(name)
+        elif group in activity.groups:
+            registered.add(name)
+    return replace(delivery, registered=frozenset(registered), unregistered=frozenset(unregistered))
 
 
 @lru_cache(maxsize=32)

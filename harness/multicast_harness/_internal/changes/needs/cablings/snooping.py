@@ -18,6 +18,7 @@ from .stated_multicast import (
     lost_connections,
     multicast_connections,
     multicast_members,
+    new_obstacle_to_unknown_querier,
     untested_condition,
     vlans_to_flood,
 )
@@ -80,7 +81,7 @@ def _deciding_default(old: SiteState) -> Assumption | None:
 
 
 def question_about_flooding(old: SiteState, states: Iterable[SiteState]) -> SnoopingQuestion | None:
-    """Return a question if multicast works in a state only through a default that OLD has not tested."""
+    """Return a question if multicast works in a state only through flooding that OLD has not tested."""
     old_delivery, old_connection = MulticastDelivery(old), next(iter(multicast_connections(old)), None)
     for state in states:
         connections = multicast_connections(state)
@@ -95,7 +96,21 @@ def question_about_flooding(old: SiteState, states: Iterable[SiteState]) -> Snoo
             )
         if state.lasts_s is not None:
             continue
-        default = MulticastDelivery(state).untested_default(connections[0], old_delivery, old_connection)
+        delivery = MulticastDelivery(state)
+        if lapse := delivery.lapsed_memberships(connections[0], old_delivery, old_connection):
+            return SnoopingQuestion(
+                f"the cluster's multicast begins to depend on flooding: {lapse}",
+                "keep a querier, and permit its queries and the nodes' reports",
+                AssumptionCode.PROFILE_VALUE,
+            )
+        obstacle = "" if delivery.has_querier(connections[0]) else new_obstacle_to_unknown_querier(old, state)
+        if obstacle:
+            return SnoopingQuestion(
+                f"{obstacle} begins to drop queries or reports, and a trunk may lead to a querier",
+                "permit the queries and the reports, or add the configuration of the querier",
+                AssumptionCode.QUERIER,
+            )
+        default = delivery.untested_default(connections[0], old_delivery, old_connection)
         if default is not None:
             profile, setting = unknown_of(default)
             return SnoopingQuestion(

@@ -9,18 +9,21 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.packets import denies_packet
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of
 from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.site_options import MULTICAST_LOST
 from ..assessment import Assessment
 from ..catalogue import corosync_needs, multicast_group
 from ..delivery import Connection, Health
-from ..membership_filters import membership_filter
+from ..membership_filters import membership_filter, membership_messages
 from ..multicast import MulticastDelivery
 from ..state import SiteState
 from ..unknown_queriers import entry_vlans, querier_trunks
@@ -141,9 +144,47 @@ def _snooping_conditions(state: SiteState) -> dict[str, object]:
                 conditions[f"the uplink {end} of {name}"] = switch.is_enabled(end), carried
     for name, address in multicast_members(state).items():
         firewall = state.firewall(name)
-        # An unknown querier may have no address, or any address in the subnet.
-        sources = type(group)(0), address.value.network[-1] - 1
+        sources = _unknown_query_sources(address)
         found = membership_filter(name, firewall, address, group, sources) if firewall else None
         if found is not None:
             conditions[f"the IGMP rules of {name}"] = found.commands
     return conditions
+
+
+def _unknown_query_sources(address: OwnAddress) -> tuple[Address, ...]:
+    """Return sample sources for an unknown querier, which may have no address, or any in the subnet."""
+    subnet = address.value.network
+    return type(address.value.ip)(0), subnet.network_address + 1, subnet[-1] - 1
+
+
+def new_obstacle_to_unknown_querier(old: SiteState, state: SiteState) -> str:
+    """Name a filter that begins to separate a node from a querier behind a trunk, or return ""."""
+    before, after = multicast_members(old), multicast_members(state)
+    vlans = frozenset(entry_vlans(state, after))
+    if not querier_trunks(state, vlans):
+        return ""
+    for node in sorted(before.keys() & after.keys()):
+        old_obstacles = _obstacles(old, node, before[node], vlans)
+        for message, obstacle in _obstacles(state, node, after[node], vlans).items():
+            if message not in old_obstacles:
+                return obstacle
+    return ""
+
+
+def _obstacles(state: SiteState, node: str, address: OwnAddress, vlans: frozenset[int]) -> dict[int, str]:
+    """Map the position of each dropped query or report of a node to the filter that drops it."""
+    firewall = state.firewall(node)
+    messages = membership_messages(address, multicast_group(state.config), _unknown_query_sources(address))
+    ports = [port for port in state.switching.ports.values() if not vlans.isdisjoint(port.vlans)]
+    own_ports = [port for port in ports if port.cards and port.cards[0].host == node]
+    trunks = [port for port in ports if not port.cards and port.vlans != {port.untagged}]
+    obstacles = {}
+    for position, (direction, packet) in enumerate(messages):
+        if firewall is not None and not firewall.decide(direction, packet).passes:
+            obstacles[position] = f"the firewall of {node}"
+        ingress, egress = (trunks, own_ports) if direction is Direction.IN else (own_ports, trunks)
+        lists = [port.acl_in for port in ingress] + [port.acl_out for port in egress]
+        for acl in lists:
+            if acl is not None and denies_packet(acl.entries, packet):
+                obstacles[position] = f"the access list {acl.name}"
+    return obstacles
