@@ -51,6 +51,7 @@ from .simulation_limits import are_fully_modelled, find_obstacles, has_real_work
 from .site import Deployment, OtherLink, current_site, planned_site, switch_pairs
 from .switches.change import is_setting
 from .switches.comparison import SwitchComparison
+from .switches.lag_count import lag_count_rejections
 from .switches.multicast_settings import is_multicast_change
 from .switches.platform_guess import without_platform_guesses
 from .unchecked_addresses import address_doubts
@@ -389,6 +390,7 @@ class ChangeCheck:
         if self._today.cluster:
             yield from cluster_rejections(self._before, self._after, self._stale_versions, self._blame)
         yield from firewalld_rejections(self._before, self._after)
+        yield from lag_count_rejections(self._switches.values())
 
     @cached_property
     def _stale_versions(self) -> tuple[StaleVersion, ...]:

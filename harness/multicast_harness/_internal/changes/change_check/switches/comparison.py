@@ -20,6 +20,7 @@ from ..site import Deployment
 from .change import SwitchChange
 from .command_effects import effect_findings
 from .fabric import End, addresses
+from .lag_count import lag_count_doubts
 from .link_aggregation import LagChanges
 from .login_filters import login_findings
 from .loss_findings import Finding, loss_findings
@@ -101,6 +102,7 @@ class SwitchComparison:
             yield from self._stored_setting_findings(switch, has_workload=has_workload)
         yield from spare_port_assumptions(switch)
         yield from routeros_firewall_findings(switch)
+        yield from lag_count_doubts(switch.pair)
         yield from login_findings(switch.pair)
         yield from UnstoredSettings(switch, lambda: self._underlay).findings()
 

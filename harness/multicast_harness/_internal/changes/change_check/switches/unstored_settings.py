@@ -23,6 +23,7 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
     Rule,
 )
 from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
+from multicast_harness._internal.ingest.configs.switches.junos_lags import device_count, read_lag_count
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from ..line_diff import SettingChange
 from .change import SwitchChange
@@ -90,7 +91,16 @@ class UnstoredSettings:
             self._configures_new_object(change)
             or self._is_harmless_script(change)
             or self._is_harmless_list_entry(change)
+            or self._keeps_all_lags(change)
         )
+
+    def _keeps_all_lags(self, change: SettingChange) -> bool:
+        """Return whether a ``device-count`` of Junos is replaced by a higher or a sufficient value."""
+        count = device_count(change.setting.clause)
+        if count is None:
+            return False
+        new = read_lag_count(self._switch.new, self._switch.pair.new.ledger)
+        return new is not None and new.limit >= min(count, new.sufficient)
 
     def _side_effect(self, change: SettingChange) -> str:
         """Return how a statement can harm another setting or device, or an empty string."""
