@@ -86,6 +86,28 @@ _HARMLESS = {
 
 These properties do not filter traffic on a working network, or are reported by ``report_unmodelled``.
 """
+_INACTIVE = {
+    "interface bridge mlag": "(?:bridge|peer-port)=none|heartbeat=5s|priority=128",
+    "interface bridge port": "mvrp-applicant-state=normal-participant|mvrp-registrar-state=normal",
+    "interface bridge settings": r"allow-fast-path=yes|use-ip-firewall\S*=no",
+    "interface ethernet": "bandwidth=unlimited/unlimited|orig-mac-address",
+    "interface ethernet switch": (
+        r"name=switch\d|!cpu-flow-control|(?:l3-hw-offloading|qos-hw-offloading|rspan)=no"
+        r"|mirror-(?:source|target)=none|rspan-(?:in|e)gress-vlan-id=1"
+    ),
+    "interface ethernet switch port": (
+        r"!(?:in|e)gress-rate|(?:l3-hw-offloading|limit-broadcasts)=yes|storm-rate=100"
+        r"|(?:limit-unknown-\w+|mirror-(?:in|e)gress)=no"
+    ),
+    "interface ethernet switch port-isolation": "!forwarding-override",
+    "interface macsec profile": "(?:default-)?name=default|server-priority=10",
+    "interface vlan": (
+        r"arp-timeout=auto|loop-protect=default|loop-protect-(?:disable-time|send-interval)"
+        r"|(?:mvrp|use-service-tag)=no"
+    ),
+    "routing igmp-proxy": "query-interval=2m5s|query-response-interval=10s|quick-leave=no",
+}
+"""Patterns for the defaults and the unset properties that a verbose export lists for unused features."""
 _PORT_MENUS = frozenset({"interface bonding", "interface ethernet", "interface ethernet switch port"})
 _LIST_MENUS = frozenset({"interface list", "interface list member"})
 _BRIDGE_MENUS = frozenset({"interface bridge port", "interface bridge vlan"})
@@ -93,7 +115,11 @@ _BRIDGE_MENUS = frozenset({"interface bridge port", "interface bridge vlan"})
 
 def account_for_lines(device: Device, found: Tables, lists: InterfaceLists, ledger: LineCoverage) -> None:
     """Record the clauses, subjects and coverage status of the lines that configure RouterOS items."""
+    default_menus = {menu for menu in _INACTIVE if _has_only_defaults(found, menu)}
     for menu, row in found.unclear:
+        if menu in default_menus:
+            _record_defaults(menu, row, ledger)
+            continue
         _record(menu, row, ledger, stored="")
         impact, reason = _assess(menu)
         reason = "cannot determine which items this command changes" if menu in _STORED else reason
@@ -107,6 +133,8 @@ def account_for_lines(device: Device, found: Tables, lists: InterfaceLists, ledg
             if row.is_off and row.is_added and menu not in _STORED:
                 for line in row.lines:
                     ledger.assess(line, Impact.NONE, "the item is disabled")
+            elif menu in default_menus:
+                _record_defaults(menu, row, ledger)
             elif menu in _LIST_MENUS:
                 _use_list(found, ledger, menu, row, users.get(row.get("list", "name"), set()))
             elif menu in _STORED:
@@ -117,6 +145,22 @@ def account_for_lines(device: Device, found: Tables, lists: InterfaceLists, ledg
                 for line in row.lines:
                     ledger.assess(line, *_assess(menu, ledger.unstored(line)))
                     ledger.set_topic(line, topic_of_keyword(menu))
+
+
+def _has_only_defaults(found: Tables, menu: str) -> bool:
+    """Return whether all commands of a menu state defaults, so that none of them resets another's value."""
+    unclear = [row for row_menu, row in found.unclear if row_menu == menu]
+    for row in (*unclear, *found.rows.get(menu, ())):
+        clauses = [Clause((), f"{key}={value}") for key, value in row.values.items() if key != "numbers"]
+        if row.is_added or not clauses or not all(_matches(_INACTIVE[menu], clause) for clause in clauses):
+            return False
+    return True
+
+
+def _record_defaults(menu: str, row: Row, ledger: LineCoverage) -> None:
+    _record(menu, row, ledger, stored="")
+    for line in row.lines:
+        ledger.assess(line, Impact.NONE, "the line only states defaults")
 
 
 def _assess(menu: str, properties: tuple[Clause, ...] = ()) -> tuple[Impact, str]:
@@ -189,7 +233,7 @@ def _use(found: Tables, ledger: LineCoverage, menu: str, row: Row) -> None:
         unknown = [
             clause.text.partition("=")[0]
             for clause in ledger.unstored(line)
-            if not _matches(_HARMLESS.get(menu, ""), clause)
+            if not _matches(_HARMLESS.get(menu, ""), clause) and not _matches(_INACTIVE.get(menu, ""), clause)
         ]
         if unknown:
             ledger.mark_not_understood(line, f"the property {', '.join(unknown)} is not modelled")

@@ -23,6 +23,8 @@ _INTERACTIVE = re.compile(r"[^=\[]*|(?:\S+ ){0,3}/?(?:monitor\S*|ping|torch|trac
 _LINK_MENUS = ("interface bridge", "interface bonding", "interface vlan")
 _LIST_MENUS = (*_LINK_MENUS, *(f"interface bridge {name}" for name in ("port", "vlan", "mdb")), "ip address")
 """The modelled menus that have several items, so that a command must select its items."""
+_WRAPPED_LENGTH = 78
+_PROSE = re.compile(r"(?: |\w )[A-Za-z ,.]+")
 _BOOLEANS = {"true": "yes", "false": "no"}
 _ROOTS = frozenset({"interface", "ip", "ipv6", "routing", "system", "tool", "queue", "user", "snmp"})
 _QUOTED = r'"(?:[^"\\]|\\.){0,4000}"'
@@ -157,10 +159,23 @@ def tables(ledger: LineCoverage) -> Tables:
 
 def _commands(ledger: LineCoverage) -> Iterator[tuple[Line, str]]:
     """Yield each command or comment of a RouterOS script, together with its first line."""
+    previous = ""
     for line, text in joined_lines(ledger):
+        is_comment = _continues_comment(previous, line.text)
+        previous = text
+        if is_comment:
+            ledger.mark_irrelevant(line)
+            continue
         for part in (part.strip() for part in _PART.findall(text)):
             if part and (text.startswith("#") or not part.startswith("#")):
                 yield line, part
+
+
+def _continues_comment(previous: str, text: str) -> bool:
+    """Return whether a line is the rest of a long comment, which an export wraps without a backslash."""
+    if not previous.startswith("#") or len(previous) < _WRAPPED_LENGTH or not _PROSE.fullmatch(text):
+        return False
+    return (_VERBS | _ROOTS).isdisjoint(text.split())
 
 
 def joined_lines(ledger: LineCoverage) -> Iterator[tuple[Line, str]]:
