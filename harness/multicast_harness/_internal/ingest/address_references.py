@@ -6,7 +6,7 @@ import posixpath
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, IPv4Network
 from typing import NamedTuple
 
 from .bundles import Inputs, Member, MemberKind
@@ -14,6 +14,9 @@ from .service_inputs import read_text
 
 _ADDRESS = re.compile(r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)")
 _COMMENT = re.compile(r"^\s*(?:!|description |remark ).*|(?:^|\s)#.*")
+_SECURE_MIGRATION = re.compile(
+    r"migration:\s*(?:(?:type=)?secure,network=([\d./]+)|network=([\d./]+),(?:type=)?secure)\s*"
+)
 _SERVICE_FILES = frozenset({"storage.cfg", "datacenter.cfg", "fstab", "exports"})
 
 
@@ -53,3 +56,17 @@ def only_replaces_addresses(old: Member, new: Member, replacements: Mapping[str,
     before, after = read_text(old), read_text(new)
     expected = _ADDRESS.sub(lambda match: replacements.get(match[0], match[0]), before)
     return before != after and after == expected
+
+
+def new_migration_network(old: Member, new: Member) -> IPv4Network | None:
+    """Return the network for migrations over SSH if it is the only change of datacenter.cfg, or else None."""
+    if posixpath.basename(new.path or new.name) != "datacenter.cfg":
+        return None
+    kept = [line for line in read_text(old).splitlines() if not line.startswith("migration:")]
+    lines = read_text(new).splitlines()
+    for index, line in enumerate(lines):
+        match = _SECURE_MIGRATION.fullmatch(line)
+        if match and lines[:index] + lines[index + 1 :] == kept:
+            with suppress(ValueError):
+                return IPv4Network(match[1] or match[2], strict=False)
+    return None

@@ -15,6 +15,7 @@ from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
 from .deliberate_moves import DeliberateMoves, Finding
 from .dependencies import LineDependencies
+from .migration import revise_migration
 
 
 def revise_with_needs(
@@ -44,6 +45,8 @@ def revise_with_needs(
     revised += flooding_doubts(needs.old, [needs.new], needs.source)
     if options.checks_order:
         old_site, _ = sites
+        # No step of a rehearsal installs datacenter.cfg, so the file remains a doubt there.
+        revised = list(revise_migration(revised, needs, sites))
         revised += needs.precautions()
         revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)

@@ -87,6 +87,7 @@ def unverified_cluster_lines(
 
     # Each stage removes the lines that it covers.
     remaining = _without_defaults(changes, old.device.cluster, new.device.cluster)
+    remaining = [change for change in remaining if not _removes_unused_bind_address(change, old, new)]
     if cluster is not None:
         findings, remaining = _evaluate_simulated_lines(old, new, remaining, cluster)
         yield from findings
@@ -123,6 +124,20 @@ def _without_defaults(
         if key in overridden or not is_default(*key, value):
             remaining.append(change)
     return remaining
+
+
+def _removes_unused_bind_address(change: SettingChange, old: Configuration, new: Configuration) -> bool:
+    """Return whether a change removes a ``bindnetaddr`` that corosync then derives from the node list.
+
+    Corosync 2 derives the addresses of all rings if ring 0 has none.
+    """
+    if change.kind != "removed" or clause_key(change.setting.clause) != ("totem.interface", "bindnetaddr"):
+        return False
+    before, after = old.device.cluster, new.device.cluster
+    if before is None or after is None or not after.nodes or any(ring.net for ring in after.rings):
+        return False
+    rings = {ring.number for ring in before.rings}
+    return all(rings <= dict(node.addresses).keys() for node in after.nodes)
 
 
 def _unverified_remainder(
