@@ -4,6 +4,7 @@ import random
 from itertools import combinations
 
 import pytest
+from multicast_harness._internal.changes.change_check.losses import advised_selector
 from multicast_harness._internal.errors import ArgumentError
 
 from tests.unit.changes.change_check.rack_files import GATEWAY, RACK, access, port, switch, trunk
@@ -317,3 +318,10 @@ def test_moved_descriptions_do_not_make_an_unchanged_header_responsible(check_sw
     new = switch("rack", port(1, "switchport access vlan 10"), access(2, "web", 10), access(3, "db", 10))
     report = check_switches(old, new + access(4, "cam", 20))
     assert [culprit.text for culprit in report.responsible] == ["switchport access vlan 10"]
+
+
+def test_partly_accepted_pruning_reports_and_advises_only_the_other_vlans(check_switches):
+    report = check_switches(RACK, RACK.replace("10,20", "30"), accept_loss=["vlan:10"])
+
+    (loss,) = report.losses
+    assert (loss.vlans, advised_selector(loss, report.intended)) == ((20,), "vlan:20")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.site.names import match_port_name
-from multicast_harness._internal.site.vlan_ranges import format_ranges
+from multicast_harness._internal.site.vlan_ranges import format_ranges, format_vlans
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from .blame import Culprit
 from .line_diff import Unverified
@@ -47,6 +47,11 @@ class ConnectivityLoss:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MlagMismatch(ConnectivityLoss):
     """A loss through different settings on two MLAG peers. The needs of a cluster do not show its effect."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PrunedVlans(ConnectivityLoss):
+    """The loss of some VLANs on a trunk that still carries others."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -122,3 +127,19 @@ def is_intended(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -> boo
             return True  # The entry names the port or the device.
         accepted_vlans |= entry.vlans
     return accepted_vlans.issuperset(loss.vlans)
+
+
+def unaccepted_part(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -> ConnectivityLoss:
+    """Return a loss that is not accepted as a whole, without those of its VLANs that are accepted."""
+    vlans = tuple(vlan for vlan in loss.vlans if not any(vlan in entry.vlans for entry in intended))
+    if vlans == loss.vlans:
+        return loss
+    reason = loss.reason.replace(format_vlans(loss.vlans), format_vlans(vlans))
+    return replace(loss, vlans=vlans, reason=reason)
+
+
+def advised_selector(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -> str:
+    """Return the value of ``--accept-loss`` to advise. A user who accepts VLANs is shown the other VLANs."""
+    if isinstance(loss, PrunedVlans) and any(entry.vlans for entry in intended):
+        return f"vlan:{format_ranges(loss.vlans)}"
+    return loss.selector

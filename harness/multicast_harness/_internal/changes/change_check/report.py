@@ -22,7 +22,14 @@ from .check_result import CheckResult
 from .cluster_check import ClusterComparison
 from .comparison import NetworkComparison
 from .line_diff import Unverified
-from .losses import ConnectivityLoss, IntendedLoss, PossibleLoss, is_intended
+from .losses import (
+    ConnectivityLoss,
+    IntendedLoss,
+    PossibleLoss,
+    advised_selector,
+    is_intended,
+    unaccepted_part,
+)
 from .needs_check import NeedChange, NeedsComparison
 from .network_report import comparison_data, comparison_lines, format_pairs, format_subtitle
 from .rejections import Rejection
@@ -76,7 +83,12 @@ class ChangeReport:
     @property
     def losses(self) -> list[ConnectivityLoss]:
         """The losses of connectivity that the user has not accepted."""
-        return [loss for loss in self.result.losses if not self._is_accepted(loss)]
+        losses = [loss for loss in self.result.losses if not self._is_accepted(loss)]
+        return [unaccepted_part(loss, self.intended) for loss in losses]
+
+    @property
+    def _loss_selectors(self) -> list[str]:
+        return list(dict.fromkeys(advised_selector(loss, self.intended) for loss in self.losses))
 
     @property
     def needs(self) -> tuple[NeedChange, ...]:
@@ -261,14 +273,14 @@ class ChangeReport:
             return f"{advice}; {self.result.needs.advice}"
         failures = [section for section in self.sections if section.is_failed]
         if self.losses and len(failures) == 1:
-            advice += f"; if the loss is intended, add {_loss_options(self.losses)}"
+            advice += f"; if the loss is intended, add {_loss_options(self._loss_selectors)}"
             for step in self._steps_after_losses():
                 advice += f"; also {step.describe()}"
         return advice
 
     def _steps_after_losses(self) -> list[NextStep]:
         """Return the steps that a verdict still requires once all losses are accepted."""
-        intended = (*self.intended, *(IntendedLoss.parse(loss.selector) for loss in self.losses))
+        intended = (*self.intended, *map(IntendedLoss.parse, self._loss_selectors))
         remaining = [
             item
             for item in self.unverified
@@ -348,7 +360,7 @@ class ChangeReport:
             if comparison.fences_node and comparison.fencing is not None:
                 return f"FAILED: {comparison.fencing.node} would be fenced while the change is applied"
         if self.losses:
-            return _loss_verdict(self.losses)
+            return _loss_verdict(self.losses, self._loss_selectors)
         if verdict := self._unverified_verdict():
             return verdict
         return self._passed_verdict() + self.condition
@@ -433,14 +445,13 @@ class ChangeReport:
         return f"FAILED: {state}; no node loses quorum, so --accept-degraded accepts this loss of redundancy"
 
 
-def _loss_verdict(losses: Sequence[ConnectivityLoss]) -> str:
+def _loss_verdict(losses: Sequence[ConnectivityLoss], selectors: Sequence[str]) -> str:
     first, *more = losses
     others = f" (and {len(more)} more)" if more else ""
-    return f"FAILED: {first.reason}{others}; if this is intended, accept it with {_loss_options(losses)}"
+    return f"FAILED: {first.reason}{others}; if this is intended, accept it with {_loss_options(selectors)}"
 
 
-def _loss_options(losses: Sequence[ConnectivityLoss]) -> str:
-    selectors = list(dict.fromkeys(loss.selector for loss in losses))
+def _loss_options(selectors: Sequence[str]) -> str:
     options = " ".join(f"--accept-loss {shlex.quote(name)}" for name in selectors[:_MAX_LISTED])
     return f"{options}, and so on" if len(selectors) > _MAX_LISTED else options
 

@@ -17,7 +17,7 @@ from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from ..blame import Culprit
 from ..line_diff import SettingChange, Unverified
-from ..losses import ConnectivityLoss, PossibleLoss
+from ..losses import ConnectivityLoss, PossibleLoss, PrunedVlans
 from .change import SwitchChange
 from .fabric import is_enabled
 from .multicast_settings import has_same_multicast
@@ -116,7 +116,8 @@ def _findings(removals: Sequence[Removal], switches: Mapping[str, SwitchChange])
         reason, changes = _vlan_cause(switch, vlans)
 
     if outcome is RemovalOutcome.LOST:
-        yield ConnectivityLoss(
+        kind = PrunedVlans if _is_pruned(switch, first.port, vlans) else ConnectivityLoss
+        yield kind(
             device=switch.name,
             port=port,
             vlans=tuple(vlans),
@@ -139,6 +140,15 @@ def _findings(removals: Sequence[Removal], switches: Mapping[str, SwitchChange])
             yield item.out_of_scope()
         else:
             yield item
+
+
+def _is_pruned(switch: SwitchChange, name: str, vlans: Sequence[int]) -> bool:
+    """Return whether a port is a trunk whose VLAN list loses some VLANs and keeps others."""
+    port = switch.new_ports.get(name)
+    if port is None or port.mode != "trunk":
+        return False
+    carried = member_vlans(port)
+    return bool(carried) and carried.isdisjoint(vlans)
 
 
 def _keeps_settings(switch: SwitchChange, port: str, vlan: int) -> bool:
