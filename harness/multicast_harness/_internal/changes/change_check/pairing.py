@@ -15,6 +15,7 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.evidence import HostRules
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Device
 from ..needs.card_names import with_card_names
 from ..needs.evidence import current_card_names
@@ -186,6 +187,25 @@ def pair_files(
         yield before, after
     for added in unmatched.values():
         yield None, added
+
+
+def new_cluster_copies(old: Site, new: Site) -> set[str]:
+    """Return the new cluster configurations that equal a file whose changes are evaluated line by line."""
+    compared, added = set(), []
+    for before, after in pair_files(old.files, new.files):
+        if after is None or after.cluster is None:
+            continue
+        if before is None:
+            added.append(after)
+        elif not _has_node_settings(after.cluster):
+            compared.add(after.digest)
+    return {str(file.path) for file in added if file.digest in compared}
+
+
+def _has_node_settings(config: ClusterConfig) -> bool:
+    """Return whether a file contains the ID or the bind address of one node, so that no other can use it."""
+    addresses = {address for node in config.nodes for _, address in node.addresses}
+    return "totem.nodeid" in dict(config.settings) or any(ring.net in addresses for ring in config.rings)
 
 
 def _file_problem(old: InputFile | None, new: InputFile | None) -> Unverified | None:

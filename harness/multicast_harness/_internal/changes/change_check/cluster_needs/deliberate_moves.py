@@ -29,7 +29,7 @@ from multicast_harness._internal.site.port_index import member_vlans, untagged_v
 from ..line_diff import SettingChange, Unverified
 from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck
-from ..pairing import pair_files
+from ..pairing import new_cluster_copies
 from .renumbering import Renumbering
 
 Finding = Unverified | Assumption | ConnectivityLoss
@@ -57,7 +57,8 @@ class DeliberateMoves:
         self, check: NeedsCheck, sites: tuple[Site, Site], cluster_lines: Sequence[SettingChange]
     ) -> None:
         self._check, self._old, self._new = check, check.old, check.new
-        self._sites, self._cluster_lines = sites, cluster_lines
+        self._cluster_lines = cluster_lines
+        self._new_cluster_copies = new_cluster_copies(*sites)
         self._old_edges = EdgePorts(check.old)
         self._renumbering = Renumbering(check, sites)
 
@@ -234,20 +235,6 @@ class DeliberateMoves:
             if firewall is not None and (is_new_node or node in self._newly_filtered):
                 names.update(name for _, name in firewall.files)
         return names
-
-    @cached_property
-    def _new_cluster_copies(self) -> set[str]:
-        """The new cluster configurations that equal a file whose changes are evaluated line by line."""
-        old, new = self._sites
-        compared, added = set(), []
-        for before, after in pair_files(old.files, new.files):
-            if after is None or after.cluster is None:
-                continue
-            if before is None:
-                added.append(after)
-            elif not _has_node_settings(after.cluster):
-                compared.add(after.digest)
-        return {str(file.path) for file in added if file.digest in compared}
 
     @cached_property
     def _newly_filtered(self) -> set[str]:
@@ -558,12 +545,6 @@ def _is_idle(host: Host, card: str) -> bool:
         if interface.parent == card or (name == card and interface.addresses):
             return False
     return True
-
-
-def _has_node_settings(config: ClusterConfig) -> bool:
-    """Return whether a file contains the ID or the bind address of one node, so that no other can use it."""
-    addresses = {address for node in config.nodes for _, address in node.addresses}
-    return "totem.nodeid" in dict(config.settings) or any(ring.net in addresses for ring in config.rings)
 
 
 def _renumbers_node(old: ClusterConfig, new: ClusterConfig) -> bool:
