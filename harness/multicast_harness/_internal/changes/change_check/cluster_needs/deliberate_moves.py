@@ -29,6 +29,7 @@ from multicast_harness._internal.site.port_index import member_vlans, untagged_v
 from ..line_diff import SettingChange, Unverified
 from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck
+from ..pairing import new_cluster_copies
 from .renumbering import Renumbering
 
 Finding = Unverified | Assumption | ConnectivityLoss
@@ -57,6 +58,7 @@ class DeliberateMoves:
     ) -> None:
         self._check, self._old, self._new = check, check.old, check.new
         self._cluster_lines = cluster_lines
+        self._new_cluster_copies = new_cluster_copies(*sites)
         self._old_edges = EdgePorts(check.old)
         self._renumbering = Renumbering(check, sites)
 
@@ -112,7 +114,7 @@ class DeliberateMoves:
     def _is_evaluated(self, finding: Unverified, enabling_lines: set[tuple[str, int]]) -> bool:
         """Return whether the evaluation of the needs covers an unverified file or line."""
         if finding.is_new_file:
-            return finding.file in self._new_files
+            return finding.file in self._new_files or finding.file in self._new_cluster_copies
         if isinstance(finding, MovedGateway):
             return finding.host_file in self._files_with_kept_gateways
         if self._check.comparison.are_met and finding.file in self._renumbering.updated_files:
