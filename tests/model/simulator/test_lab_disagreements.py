@@ -336,3 +336,11 @@ def test_two_interfaces_in_one_broadcast_domain_depend_on_arp(second_switch, rp_
     )
     verdict = verdict_of(network, CLUSTER, "cluster: ring, at: 30s, ring: whole", timeline)
     assert parameters_of_pass(verdict, AssumptionCode.PERMANENT_NEIGHBOURS, "cause") == causes
+
+
+@pytest.mark.parametrize(("timeline", "causes"), [("{at: 38s, link_down: n2}", ["bridge-timer"]), ("", [])])
+def test_early_query_of_a_bridge_could_restore_a_membership(timeline, causes):
+    querier = "querier: {query_interval: 100s, startup_interval: 100s, max_response: 2s}"
+    network = one_switch(f"profile: linux-bridge, membership_interval: 15s, {querier}")
+    verdict = verdict_of(network, STREAM, "deliver: s, to: n3, from: 40s, result: none", timeline)
+    assert random_causes(verdict) == causes

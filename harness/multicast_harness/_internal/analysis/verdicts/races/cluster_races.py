@@ -134,13 +134,23 @@ class ClusterRaces:
 
         Such a node forms the same incomplete ring again. After a clean split, it forms that ring only once.
         """
-        for rings in self._rings:
+        for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
+            if self._ends_while_merging(node, rings):
+                yield rings[-1][0]
             split_s = 0.0
             for ((_, ended_s), before), ((formed_s, until_s), members) in pairwise(rings):
                 if len(before) == len(self._cluster.hosts):
                     split_s = formed_s - self._detection_s
                 elif members == before and ended_s == formed_s:
                     yield split_s, until_s + self._cluster.token_s
+
+    def _ends_while_merging(self, node: str, rings: list[tuple[Period, tuple[str, ...]]]) -> bool:
+        """Return whether a node abandons its last ring at once, and the run ends before it forms another."""
+        if len(rings) < 2:
+            return False
+        (formed_s, _), _ = rings[-1]
+        losses = (event for event in self._events if isinstance(event, ClusterLost) and event.host == node)
+        return any(formed_s <= event.at_s < formed_s + self._margin_s for event in losses)
 
     def _stalled_periods(self) -> Iterator[Period]:
         """Yield the lifetime of each ring that delivers no messages, unless another ring soon replaces it."""

@@ -41,7 +41,12 @@ HEAVY_LOSS = 0.05
 """The loss from which the retransmissions of a protocol fail often enough to matter in a short run."""
 _BRIDGE_LATENESS_S = 1.25
 """A bridge's timers expire up to an eighth late, and it floods for 10 s after the first query."""
-_LINK_CHANGES = (ActionKind.LINK_UP, ActionKind.RESTART_NODE, ActionKind.TOPOLOGY_CHANGE)
+_LINK_CHANGES = (
+    ActionKind.LINK_UP,
+    ActionKind.LINK_DOWN,
+    ActionKind.RESTART_NODE,
+    ActionKind.TOPOLOGY_CHANGE,
+)
 _SIGMAS = 3.0
 _MAX_TRACED_PAIRS = 48
 _DEFAULT_RESPONSE_S = 10.0
@@ -220,21 +225,19 @@ class RandomOutcomes:
         bridges = [
             switch.name for switch in self._plan.switches if switch.data_plane is DataPlane.LINUX_BRIDGE
         ]
+        has_querier = any(name in domain.switches and domain.switches[name].queriers for name in bridges)
+        may_restart_queries = has_querier and domain.saw(*_LINK_CHANGES)
         if isinstance(expectation, ExpectQueries):
-            has_querier = any(name in domain.switches and domain.switches[name].queriers for name in bridges)
-            return has_querier and domain.saw(*_LINK_CHANGES)
-        # Find the first datagram that must be pruned. It still arrives if the bridge floods slightly longer.
-        if not isinstance(expectation, ExpectStop | ExpectDelivery):
+            return may_restart_queries
+        if isinstance(expectation, ExpectReport):
+            # The only replies that arrive may be those that the bridge floods after its first query.
+            return has_querier and domain.withheld and expectation.loss is None
+        sent_s = _first_required_loss_s(self._plan, expectation)
+        if sent_s is None:
             return False
-        stream = self._plan.stream(expectation.subject.streams[0])
-        if isinstance(expectation, ExpectStop):
-            number = stream.sequence_at(expectation.latest_s)
-        elif expectation.loss_at_least > 0:
-            first, end = stream.sequence_at(evaluated.from_s), stream.sequence_at(evaluated.until_s)
-            number = end - math.ceil(expectation.loss_at_least * (end - first))
-        else:
-            return False
-        sent_s = stream.sent_at(number)
+        if may_restart_queries and domain.withheld and evaluated.receivers_are_members:
+            return True  # An early query would restore the membership.
+        # The datagram still arrives if the bridge floods slightly longer.
         earliest_s = max(sent_s - _BRIDGE_LATENESS_S, 0.0)
         for name in bridges:
             for event in self._history.switches.until(name, sent_s):
@@ -288,6 +291,20 @@ class RandomOutcomes:
                 has_left = event.cause.kind in {CauseKind.FAST_LEAVE, CauseKind.LEAVE_UNANSWERED}
                 is_missing[event.port] = not (event.present or has_left)
         return any(is_missing.values()) and not all(is_missing.values())
+
+
+def _first_required_loss_s(plan: Plan, expectation: Expectation) -> float | None:
+    """Return the time of the datagram from which a stream must be lost, or None if all may arrive."""
+    if not isinstance(expectation, ExpectStop | ExpectDelivery):
+        return None
+    subject = expectation.subject
+    stream = plan.stream(subject.streams[0])
+    if isinstance(expectation, ExpectStop):
+        return stream.sent_at(stream.sequence_at(expectation.latest_s))
+    if expectation.loss_at_least == 0:
+        return None
+    first, end = stream.sequence_at(subject.from_s), stream.sequence_at(subject.until_s)
+    return stream.sent_at(end - math.ceil(expectation.loss_at_least * (end - first)))
 
 
 def _is_relevant(switch: str, evaluated: Evaluated, domain: Domain) -> bool:
