@@ -6,7 +6,8 @@ import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from ..site.cluster import Transport
+from ..plan.workloads.knet import joining_s
+from ..site.cluster import ClusterConfig, Transport
 from ..site.linux_commands import command
 from ..testing.scenario_data import BlockList, OneLine
 from ..testing.trial import duration
@@ -72,7 +73,7 @@ class ClusterScenario:
         assert application.cluster is not None
         self._config = application.cluster
         self.stable_s = math.ceil(application.stable_s)
-        self._start_s = _START_S
+        self._start_s = max(_START_S, math.ceil(_link_start_s(self._config)) + 2)
         if application.quorum_server:
             self._start_s += _DEVICE_S
         self.fault_s = 0
@@ -94,7 +95,8 @@ class ClusterScenario:
         next_query_s = membership_expiry_s // 2
         self.recovered_s = self.observed_s + max(_NEIGHBOUR_EXPIRY_S, next_query_s) + self.stable_s
         """The time by which the fix must have healed the cluster."""
-        rolling_restart_s = len(application.daemon_hosts) * self._start_s
+        self._restart_s = self._start_s + _extra_restart_s(self._config)
+        rolling_restart_s = len(application.daemon_hosts) * self._restart_s
         self.restarted_s = self.recovered_s + rolling_restart_s + self.stable_s
         """The time by which the cluster must be healthy again, after each node has restarted corosync."""
 
@@ -208,13 +210,24 @@ class ClusterScenario:
         yield from _at(self.observed_s + 1, steps)
         if restarts:
             for index, node in enumerate(self._replica.application.daemon_hosts):
-                restart_s = self.recovered_s + 1 + index * self._start_s
+                restart_s = self.recovered_s + 1 + index * self._restart_s
                 yield from _at(restart_s, [{"restart_corosync": node}])
 
 
 def injection_duration_s(replica: SiteReplica) -> int:
     """Return the time for which an injected fault lasts."""
     return _detection_s(replica) + 2 * math.ceil(replica.application.stable_s)
+
+
+def _link_start_s(config: ClusterConfig) -> float:
+    """Return the time that a node needs to bring up its kronosnet links, or 0 for another transport."""
+    return joining_s(config.knet, config.token_s) if config.transport is Transport.KNET else 0.0
+
+
+def _extra_restart_s(config: ClusterConfig) -> int:
+    """Return the time by which long timeouts can delay a restart, if the peers wait for the old process."""
+    rejoin_s = config.token_s + config.consensus_s + _link_start_s(config)
+    return max(0, math.ceil(rejoin_s) - _START_S)
 
 
 def _detection_s(replica: SiteReplica) -> int:

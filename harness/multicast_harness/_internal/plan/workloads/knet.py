@@ -27,11 +27,16 @@ def startup_s(cluster: PlanCorosync) -> float:
     """
     if cluster.transport is not Transport.KNET:
         return 0.0
-    ticks = max(
-        1 + link.pong_count * first_tick_from(link_timers(node, link)[0])
-        for node in (cluster, *(node for _, node in cluster.differing))
-        for link in node.knet.links
-    )
+    nodes = (cluster, *(node for _, node in cluster.differing))
+    return max(joining_s(node.knet, node.token_s) for node in nodes)
+
+
+def joining_s(settings: KnetSettings, token_s: float) -> float:
+    """Return the time that a node needs to bring up all of its links and to join the ring."""
+    ticks = 0
+    for link in settings.links:
+        interval_s = link.ping_interval_s or ping_timers(token_s, link.pong_count)[0]
+        ticks = max(ticks, 1 + link.pong_count * first_tick_from(interval_s))
     return ticks * TICK_S + _MERGE_S
 
 

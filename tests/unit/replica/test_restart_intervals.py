@@ -1,0 +1,19 @@
+"""The test of a fix leaves each restarted node the time that its timeouts need."""
+
+from itertools import pairwise
+
+import pytest
+from multicast_harness._internal.replica.cluster_scenario import FIX, ClusterScenario, Onset
+from multicast_harness._internal.replica.site_replica import plan_of
+
+from tests.unit.replica.recorded_sites import corosync_conf, host, replica_of
+
+
+@pytest.mark.parametrize("token_ms", [3000, 10000, 30000])
+def test_restarts_are_further_apart_than_a_membership_change(token_ms):
+    replica = replica_of(*(host(n, conf=corosync_conf(f"token: {token_ms}")) for n in (1, 2, 3)))
+    scenario = ClusterScenario(replica, Onset(), is_installed=True)
+    restarts_s = sorted({action.at_s for action in plan_of(scenario.sections(()), FIX).actions})
+    assert len(restarts_s) == 3
+    for start_s, end_s in pairwise([*restarts_s, scenario.restarted_s - scenario.stable_s]):
+        assert end_s - start_s > 2.2 * token_ms / 1000
