@@ -167,3 +167,19 @@ def test_one_way_loss_matches_only_in_the_same_direction(tmp_path):
 
     assert not differing_aspects(Direction(0, "n3", "n1"))
     assert differing_aspects(Direction(0, "n1", "n3")) == {Aspect.DIRECTION}
+
+
+@pytest.mark.parametrize("is_stateful", [True, False])
+def test_firewall_that_drops_both_directions_receives_only_on_a_tracked_connection(tmp_path, is_stateful):
+    tracked = "-A INPUT -m conntrack --ctstate ESTABLISHED -j ACCEPT\n" if is_stateful else ""
+    rules = f"*filter\n:INPUT DROP [0:0]\n:OUTPUT ACCEPT [0:0]\n{tracked}-A OUTPUT -p udp -j DROP\nCOMMIT\n"
+    case = diagnose(write_site(tmp_path, [(1, 2), (3,)], {3: {"iptables-save -c": rules}}))
+    lost = Direction(0, "n3", "n1")
+    observed = replace(
+        observe(case.reading.facts), directions={lost: Delivery.NONE, lost.reverse(): Delivery.ALL}
+    )
+    batch, traffic = TimedBatch(600, lambda _: None), case.reading.assessment.traffic
+    predicted = with_directions(case.simulation.forecast, observed, batch, traffic)
+    assert bool(predicted.differences(observed)) is not is_stateful
+    edits = case.simulation.repair.fix.change.edits
+    assert {edit.commands[0].split()[2] for edit in edits} == {"INPUT", "OUTPUT"}

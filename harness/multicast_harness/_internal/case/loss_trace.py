@@ -20,8 +20,11 @@ from ..health.measurement import run_differences
 from ..health.symptom import Symptom
 from ..ingest.draft.measured_profiles import SelectedDefault, list_alternatives, with_selected_default
 from ..ingest.valid_draft import ValidDraft
+from ..net.protocols.firewall.loading import load_ruleset
+from ..net.protocols.firewall.outcomes import TooManyRulesError, outcome
+from ..net.protocols.firewall.packet import UDP, Direction, Packet, State
 from ..plan.build import build
-from ..plan.types.model import Plan
+from ..plan.types.model import Plan, PlanHost
 from ..plan.workloads.corosync import PlanCorosync
 from ..scenario.loader import LoadedVariant
 from ..scenario.source import Data
@@ -88,13 +91,42 @@ def with_directions(predicted: Forecast, observed: Symptom, batch: TimedBatch, t
         return predicted
     names = _endpoint_names(predicted.plan, cluster, traffic)
     lost = _lasting_losses(_probe(predicted.variant, cluster, batch).unicast_losses, names)
+    hosts = {names[host.name]: host for host in predicted.plan.hosts if host.name in names}
     directions = {}
     if lost:
         for direction in one_way:
             is_lost = (direction.sender, direction.receiver) in lost
+            if is_lost and observed.directions[direction] is Delivery.ALL:
+                ends = hosts[direction.sender], hosts[direction.receiver]
+                if _needs_tracked_connection(*ends, cluster):
+                    continue  # The real connection can be older than the rules, unlike that of the model.
             directions[direction] = Delivery.NONE if is_lost else Delivery.ALL
     symptom = replace(predicted.health.symptom, directions=directions)
     return replace(predicted, health=replace(predicted.health, symptom=symptom))
+
+
+def _needs_tracked_connection(sender: PlanHost, receiver: PlanHost, cluster: PlanCorosync) -> bool:
+    """Return whether two firewalls pass the cluster's packets only as part of an established connection."""
+    port = cluster.port_of(cluster.knet.links[0])
+    packet = Packet(
+        protocol=UDP,
+        source=sender.unicast_for(cluster.heard_group),
+        destination=receiver.unicast_for(cluster.heard_group),
+        source_port=port,
+        destination_port=port,
+    )
+
+    def passes(state: State) -> bool:
+        for host, direction in ((sender, Direction.OUT), (receiver, Direction.IN)):
+            ruleset, _ = load_ruleset(host.firewall)
+            if not outcome(ruleset, replace(packet, state=state, interface=host.interface), direction).passes:
+                return False
+        return True
+
+    try:
+        return passes(State.ESTABLISHED) and not passes(State.NEW)
+    except TooManyRulesError:
+        return False
 
 
 def _probe(variant: LoadedVariant, cluster: PlanCorosync, batch: TimedBatch) -> DeliveryResult:

@@ -8,9 +8,9 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from ipaddress import ip_address, ip_interface
-from itertools import product
+from itertools import pairwise, product
 
 from multicast_harness._internal.emit.network import device_names
 from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
@@ -92,13 +92,38 @@ def firewall_changes(entries: Mapping[str, Nodes], plan: Plan | None) -> Iterato
         owners = {owner for name in names for owner in device_names(name, entries[name].count)}
         rulesets = dict(_rulesets(firewall))
         filters_output = any(_filtering_chains(*pair, _OUT) for pair in product(rulesets.values(), (4, 6)))
-        for proposal in _proposals(plan, filters_output=filters_output):
+        proposals = list(_proposals(plan, filters_output=filters_output))
+        if plan is not None and filters_output:
+            proposals = _join_directions(proposals, plan, owners, rulesets)
+        for proposal in proposals:
             samples = () if plan is None else tuple(_samples(plan, owners, proposal))
             if changes := tuple(
                 _changes(names, firewall, proposal, _chains_to_open(rulesets, proposal, samples))
             ):
                 text = f"allow {proposal.traffic} in the firewall of {nodes_text}"
                 yield CandidateChange(text=text, risk=Risk.NONE, changes=changes, permits=proposal.permits)
+
+
+def _join_directions(
+    proposals: list[_Proposal], plan: Plan, owners: set[str], rulesets: Mapping[str, Ruleset]
+) -> list[_Proposal]:
+    """Replace the two proposals for the UDP ports with one, if a firewall drops both directions.
+
+    If only one direction were opened, the other would depend on connection tracking.
+    """
+    blocked = []
+    for proposal in proposals:
+        if proposal.openings[0].protocol == UDP:
+            unicast = tuple(_samples(plan, owners, replace(proposal, destinations=(None,))))
+            if any(_dropping_chains(rulesets, unicast).values()):
+                blocked.append(proposal)
+    joined = list(proposals)
+    for incoming, outgoing in pairwise(blocked):
+        if incoming.version == outgoing.version:
+            traffic = f"{incoming.traffic} in both directions"
+            joined[joined.index(incoming)] = replace(incoming, traffic=traffic, directions=(*_IN, *_OUT))
+            joined.remove(outgoing)
+    return joined
 
 
 def accept_port(entries: Mapping[str, Nodes], plan: Plan, protocol: int, port: int) -> Iterator[Change]:
@@ -228,17 +253,22 @@ def _chains_to_open(
     A rule can depend on a property that the samples lack, such as the packet size. If no chain drops a
     sample, all input or output chains that could do so are therefore returned.
     """
+    dropping = _dropping_chains(rulesets, samples)
+    if any(dropping.values()):
+        return dropping
+    return {
+        tool: _filtering_chains(rulesets[tool], proposal.version, proposal.directions) for tool in rulesets
+    }
+
+
+def _dropping_chains(rulesets: Mapping[str, Ruleset], samples: Sequence[_Sample]) -> dict[str, list[_Place]]:
     dropping: dict[str, list[_Place]] = {tool: [] for tool in rulesets}
     for (tool, ruleset), sample in product(rulesets.items(), samples):
         with suppress(TooManyRulesError):
             for result in chain_results(ruleset, *sample):
                 if result.drop is not None and not result.chain.translates:
                     dropping[tool].append((result.family, result.table, result.chain.name))
-    if any(dropping.values()):
-        return dropping
-    return {
-        tool: _filtering_chains(rulesets[tool], proposal.version, proposal.directions) for tool in rulesets
-    }
+    return dropping
 
 
 def _filtering_chains(ruleset: Ruleset, version: int, directions: Sequence[Direction]) -> list[_Place]:
