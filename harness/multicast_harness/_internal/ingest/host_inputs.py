@@ -34,6 +34,7 @@ CLUSTER_FILES = (
 """The cluster configuration paths in order of preference. Proxmox VE copies its files out of /etc/pve."""
 _RUNNING_STATE = "running state"
 _NETWORK_FILE = re.compile(r"/(?:network/|netplan/|system-connections/|network-scripts/)(?!ifcfg-lo$)")
+_NEIGHBOUR_TABLE = re.compile(r"ip(?: -\w+)* neigh(?: show)?")
 _STATE = re.compile(
     r"ip(?: -(?![6o])\w+)* (?:link|a(?:ddr(?:ess)?)?|rule|route)(?: show| list)?(?: table all)?"
     r"|bridge(?: -\w+)* vlan(?: show)?"
@@ -197,6 +198,8 @@ def _observed_state(
     """Parse the listings of a host's interfaces, routes and kernel settings, as the diagnosis does."""
     facts: list[Fact] = []
     for member in members:
+        if _NEIGHBOUR_TABLE.fullmatch(member.command):
+            facts += parse(member).facts
         is_sysctl = member.command.startswith("sysctl") or member.item == "commands/sysctl.txt"
         if is_sysctl or _STATE.fullmatch(member.command):
             reading = parse(member)

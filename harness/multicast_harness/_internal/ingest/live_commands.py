@@ -15,11 +15,12 @@ from itertools import pairwise
 
 from ..diagnosis.topics.hosts.host_state import HostState
 from ..facts import KernelSetting
-from ..facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
+from ..facts.hosts import BridgeVlans, Interface, Neighbour, Route, RouteTable, RoutingRule
 from ..site.firewall import RuleLine, parse_rule_lines
 from ..site.host_files import HostFile
 from ..site.openings import parse_insertion
 from .bundles import InputFileError
+from .configs.linux.added_entries import is_neighbour_hook
 
 LIVE_NETWORK, LIVE_FIREWALL = "/running-network.commands", "/running-firewall.commands"
 _WORD = r"[\w.:/-]+"
@@ -29,6 +30,7 @@ _REJECTING = "blackhole|unreachable|prohibit"
 _DELETION = re.compile(rf"ip (?:rule del|route del (?:{_REJECTING})) ")
 _ROUTE = rf"ip route (add|prepend|replace|del) (?:(unicast|{_REJECTING}) )?({_WORD})((?: {_WORD})*)"
 _RULE = rf"ip rule del (?:priority|pref) (\d+)((?: {_WORD})*)"
+_NEIGHBOUR = rf"ip neigh(?:bour)? del(?:ete)? ({_WORD}) dev ({_WORD})"
 _VLAN = rf"bridge vlan add dev ({_WORD}) vid (\d+)(?:-(\d+))?( pvid untagged)?"
 
 
@@ -66,6 +68,7 @@ class LiveNetwork:
             _ADDRESS: self._change_address,
             _ROUTE: self._change_route,
             _RULE: self._delete_rule,
+            _NEIGHBOUR: self._delete_neighbour,
             _VLAN: self._add_vlans,
         }
         for pattern, handler in handlers.items():
@@ -164,6 +167,14 @@ class LiveNetwork:
         self._rules.remove(rule)
         return [f"ip rule add priority {priority}{rest}"]
 
+    def _delete_neighbour(self, address: str, name: str) -> list[str]:
+        for entry in self._recorded.all(Neighbour):
+            state = entry.state.lower()
+            is_static = state in {"permanent", "noarp"} and re.fullmatch(_WORD, entry.mac)
+            if is_static and (entry.address, entry.interface) == (address, name):
+                return [f"ip neighbour replace {address} dev {name} lladdr {entry.mac} nud {state}"]
+        raise KeyError(address)
+
     def _add_vlans(self, name: str, first: str, last: str, untagging: str) -> list[str]:
         port, added = self._vlans[name], (int(first), int(last or first))
         changed = replace(port, vlans=tuple(sorted({*port.vlans, added})))
@@ -181,6 +192,25 @@ def routing_deletions(files: Iterable[HostFile]) -> Iterator[str]:
     for file in files:
         if file.path == LIVE_NETWORK:
             yield from filter(_DELETION.match, file.settings)
+
+
+def deleted_neighbour(command: str) -> str:
+    """Return the address whose neighbour entry a command deletes, or an empty string for another command."""
+    match = re.fullmatch(_NEIGHBOUR, command)
+    return match[1] if match else ""
+
+
+def deleted_neighbour_entries(files: Iterable[HostFile]) -> Iterator[tuple[str, ...]]:
+    """Yield the recorded entries that live commands delete. Each begins with ``ADDRESS dev INTERFACE``."""
+    for file in files:
+        for command in file.undo:
+            if command.startswith("ip neighbour replace "):
+                yield tuple(command.split()[3:])
+
+
+def reverts_hook(files: Iterable[HostFile], line: str) -> bool:
+    """Return whether a live command deletes the neighbour entry that a hook adds."""
+    return any(is_neighbour_hook(line, address) for address, *_ in deleted_neighbour_entries(files))
 
 
 def _is_selected(route: Route, selector: Route) -> bool:

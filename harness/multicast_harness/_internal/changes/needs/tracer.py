@@ -238,6 +238,8 @@ class Tracer:
         if hop is None:
             health = Health.UNKNOWN if sender.has_unknown_address else Health.BROKEN
             raise _Undeliverable(f"{sender.name} has no route to {destination}", health=health)
+        if any(entry[:3] == (str(hop.address), "dev", hop.interface) for entry in sender.stale_neighbours):
+            raise _Undeliverable(f"{sender.name} has a wrong static neighbour entry for {hop.address}")
         next_host = receiver if hop.address == destination else self._gateway(hop.address, receiver)
         if next_host is None:
             reason = f"{sender.name} routes {destination} through {hop.address}, whose routes are unknown"

@@ -11,6 +11,7 @@ from pathlib import Path
 from multicast_harness._internal.emit.site_change import describe_test
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import InvalidFileError
+from multicast_harness._internal.ingest.live_commands import deleted_neighbour
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.changes import (
@@ -30,7 +31,7 @@ from . import cluster, firewalld, firewalls
 from .files import NoPatchError, PlannedFiles
 from .network import patch_network, with_bond_name
 from .network_settings import describe_settings
-from .running_state import restore_running_state
+from .running_state import delete_neighbour, restore_running_state
 from .switches import check_commands
 
 _RUNNING_STATE_ONLY = "it changes only the running state, and no file"
@@ -146,6 +147,8 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
             firewalls.patch_ufw(files, edit.device, argv)
         elif argv[:2] == ["pvesh", "create"]:
             firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
+        elif deleted_neighbour(shlex.join(argv)):
+            delete_neighbour(files, edit.device, shlex.join(argv))
         else:
             of_network.append(argv)
     if not of_network:

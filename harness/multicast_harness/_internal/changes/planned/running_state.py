@@ -8,14 +8,15 @@ from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
 from multicast_harness._internal.facts.hosts import RouteTable
-from multicast_harness._internal.ingest.configs.linux.added_entries import added_entries
+from multicast_harness._internal.ingest.configs.linux.added_entries import added_entries, object_name
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.host_inputs import recorded_network
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
+from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, deleted_neighbour
 from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
 from .files import NoPatchError, PlannedFiles
+from .hooks import remove_neighbour_hooks
 from .network import configured_network, patch_network
 from .network_settings import Argv
 
@@ -47,6 +48,17 @@ def restore_running_state(
     return lines
 
 
+def delete_neighbour(files: PlannedFiles, host: str, command: str) -> None:
+    """Add the deletion of a neighbour entry to a fix, and remove the hooks that would add it again.
+
+    Raises NoPatchError, and InputFileError if no archive records the entry.
+    """
+    collected = [member for member in files.of_host(host) if member.snapshot is not None]
+    recorded_network(collected, files.site.parser.output).run([command])
+    remove_neighbour_hooks(files, host, deleted_neighbour(command))
+    files.add_live_commands(host, LIVE_NETWORK, [command])
+
+
 def _is_reverted_at_boot(argv: Argv, configuration: Configuration) -> bool:
     """Return whether the files leave the interface of a command down, or may add an entry it deletes."""
     if not inactive_interfaces(configuration, None).isdisjoint(argv):
@@ -57,7 +69,7 @@ def _is_reverted_at_boot(argv: Argv, configuration: Configuration) -> bool:
     for line in configuration.ledger.lines:
         for entry in added_entries(line.text):
             arguments = {word.removesuffix("/32") for word in entry.arguments}
-            if argv[1] in entry.kind and values & arguments:
+            if object_name(argv[1]) in entry.kind and values & arguments:
                 return True
     return False
 

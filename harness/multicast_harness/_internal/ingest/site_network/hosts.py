@@ -20,6 +20,7 @@ from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, H
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from ..configs.read import Configuration
 from ..draft.bonds import kernel_mode
+from ..live_commands import deleted_neighbour_entries
 
 
 class Bundling(Enum):
@@ -91,7 +92,7 @@ WHOLE_HOST = ""
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RecordedState:
-    """The state of a host that only its archive shows. Only a lab applies it.
+    """The state of a host that only its archive shows. Only a lab applies its commands and routes.
 
     ``commands`` restore the kernel settings of each interface. The commands for the whole host, which
     include its routing rules, have the key ``WHOLE_HOST``.
@@ -99,6 +100,8 @@ class RecordedState:
 
     commands: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
     routes: tuple[PolicyRoute, ...] = ()
+    stale_neighbours: tuple[tuple[str, ...], ...] = ()
+    """The arguments of ``ip neighbour`` for the static entries that a fix deletes."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -235,6 +238,12 @@ class Host:
             if own.interface in interfaces:
                 return replace(route, interface=own.interface, is_onlink=True)
         return None
+
+    @cached_property
+    def stale_neighbours(self) -> list[tuple[str, ...]]:
+        """The wrong neighbour entries that this version still has. Each begins with ``ADDRESS dev NAME``."""
+        deleted = set(deleted_neighbour_entries(self.files))
+        return [entry for entry in self.recorded.stale_neighbours if entry not in deleted]
 
     def next_hop(self, destination: Address) -> NextHop | None:
         """Look up the route to an address. Return None if the host has no such route."""

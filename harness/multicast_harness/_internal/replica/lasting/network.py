@@ -428,7 +428,8 @@ def _hook(node: RecordedNode, change: DeviceChange) -> LastingChange | None:
     if number is not None:
         if is_addition:
             return _in_files(node, f"already adds this {kind}", number=number, is_needed=False)
-        return _in_files(node, f"remove the {kind}", number=number)
+        entry = "neighbour entry" if kind == "neighbour" else kind
+        return _in_files(node, f"remove the {entry}", number=number)
     # The kernel itself adds the connected routes and the default rules.
     options = dict(pairwise(words))
     adds_static_route = is_addition and kind == "route" and options.get("proto") != "kernel"
@@ -451,7 +452,7 @@ def _identifying_words(kind: str, arguments: list[str]) -> set[str]:
     value_after = dict(pairwise(arguments))
     keywords = ("from", "to", "via", "lookup", "table")
     values = [value_after[keyword] for keyword in keywords if keyword in value_after]
-    if kind in {"route", "neigh"}:
+    if kind in {"route", "neighbour"}:
         values.append(_destination_in(arguments))
     words = set()
     for value in values:

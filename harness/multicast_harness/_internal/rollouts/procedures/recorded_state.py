@@ -21,6 +21,7 @@ from multicast_harness._internal.changes.needs.running_state import (
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.versions import Versions
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
+from multicast_harness._internal.ingest.live_commands import deleted_neighbour_entries
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import (
     WHOLE_HOST,
@@ -44,6 +45,10 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     """Return the versions with the state that the archives of OLD record for each host."""
     host_names = list(versions.states[0].hosts)
     recorded = _recorded_states(old, host_names)
+    # Other static entries are omitted, because the hosts have different MAC addresses in a lab.
+    for name in recorded.keys() & versions.states[-1].hosts.keys():
+        stale = tuple(deleted_neighbour_entries(versions.states[-1].hosts[name].files))
+        recorded[name] = replace(recorded[name], stale_neighbours=stale)
     listed = replace(versions, states=with_listed_interfaces(versions.states, old))
     versions = with_recorded_links(listed, old)
     states = with_lost_multicast(versions.states, old)

@@ -16,11 +16,14 @@ from multicast_harness._internal.changes.change_check.line_diff import (
 from multicast_harness._internal.changes.needs.catalogue import list_needs
 from multicast_harness._internal.changes.needs.cluster_versions import has_redundant_ring
 from multicast_harness._internal.changes.needs.crossings import traced_routes
+from multicast_harness._internal.changes.needs.evidence import has_settled_hooks
 from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
+from multicast_harness._internal.ingest.configs.linux.firewall_hooks import only_drops
+from multicast_harness._internal.ingest.live_commands import reverts_hook
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.wire.membership import Address
@@ -102,6 +105,12 @@ def _host_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> Iterat
             continue
         changes = changed_settings(before.configuration, after.configuration)
         applied = applied_changes(changes, before, after) + _moved_with_addresses(changes, before, after)
+        for change in changes:
+            text = change.setting.line.text
+            # The replica has the listed rules, whether or not a hook would add one of them again.
+            is_listed = only_drops(text) and has_settled_hooks(name, sites[0])
+            if change.kind == "removed" and (is_listed or reverts_hook(after.files, text)):
+                applied.append(change)
         for change in applied:
             yield _cited_place(change, inputs)
 

@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from multicast_harness._internal.changes.change_check.line_diff import SettingChange
+from multicast_harness._internal.ingest.configs.linux.added_entries import hook_commands
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.live_commands import routing_deletions
+from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Port, Value
 from multicast_harness._internal.site.host_settings import options
@@ -108,12 +111,23 @@ def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host)
         if change.kind == "removed" and change.setting.line.number in deleted_lines:
             applied.append(change)
             continue
+        if change.kind == "removed" and _only_adds_route(change.setting.line, before, built):
+            applied.append(change)
+            continue
         subjects = change.setting.subjects
         concerns_built_interface = any(name in built for name in subjects)
         concerns_omitted_change = any(name in incomplete for name in subjects)
         if change.setting.is_used and concerns_built_interface and not concerns_omitted_change:
             applied.append(change)
     return applied
+
+
+def _only_adds_route(line: Line, host: Host, built: Collection[str]) -> bool:
+    """Return whether a line is a hook whose only command adds a unicast route that the replica has."""
+    if not is_hook(line.text) or len(hook_commands(line.text)) != 1:
+        return False
+    routes = [route for route in host.routes if route.line == line.number]
+    return any(route.interface in built and not route.destination.is_multicast for route in routes)
 
 
 def runs_ignored_tree(host: Host, card: str = "") -> bool:

@@ -54,6 +54,7 @@ class _TableBuilder:
             routes=tuple(dict.fromkeys(self._routes())),
             setup=self._host.recorded.commands,
             deletions=tuple(line for line in routing_deletions(self._host.files) if " rule " in line),
+            neighbours=tuple(entry for entry in self._host.stale_neighbours if entry[2] in self._links),
             vswitch=self._vswitch(),
         )
 

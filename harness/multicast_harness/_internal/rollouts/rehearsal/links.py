@@ -63,13 +63,14 @@ class LinkTable:
     ``links`` holds the kernel's interfaces, each after its parent. ``routes`` holds the arguments of the
     ``ip route`` commands. ``setup`` holds the commands that run once when an interface is first used, and
     those that run once for the whole host under an empty name. ``deletions`` holds the commands with
-    which a fix has deleted recorded routing rules.
+    which a fix has deleted recorded routing rules. ``neighbours`` holds the arguments of ``ip neighbour``.
     """
 
     links: Mapping[str, ReplicaLink] = field(default_factory=dict)
     routes: tuple[tuple[str, ...], ...] = ()
     setup: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
     deletions: tuple[str, ...] = ()
+    neighbours: tuple[tuple[str, ...], ...] = ()
     vswitch: VswitchTable = field(default_factory=VswitchTable)
 
     def with_links_down(self, names: Collection[str]) -> LinkTable:
@@ -129,12 +130,18 @@ class _Reconciler:
         # A route is lost when its interface goes down or loses its address.
         for route in self._new.routes:
             yield command("ip", "route", "replace", *route)
+        for entry in self._new.neighbours:
+            yield command("ip", "neighbour", "replace", *entry)
 
     def _removals(self) -> Iterator[LinuxCommand]:
         """Delete the obsolete routes and interfaces, from the top down."""
         for route in self._old.routes:
             if route not in self._new.routes:
                 yield command("ip", "route", "del", *route)
+        for entry in self._old.neighbours:
+            if entry not in self._new.neighbours:
+                # Unlike a deletion, this also succeeds if the entry has disappeared with its link.
+                yield command("ip", "neighbour", "flush", "to", *entry[:3], "nud", "all")
         yield from vswitch_removals(self._old.vswitch, self._new.vswitch, self._deleted)
         for name in reversed(self._deleted):
             if self._old.links[name].kind != VETH_PEER:

@@ -79,8 +79,19 @@ def _ifupdown2(change: NetworkChange) -> Activation:
         if is_skipped_by_reload and change.is_changed(name):
             lines.append(f"ifup {quote(name)}")
     lines += _link_settings(change)
+    lines += _hook_rules(change)
     lines += _shutdowns(change)
     return Activation(probe="command -v ifreload", after=lines)
+
+
+def _hook_rules(change: NetworkChange) -> Iterator[str]:
+    """Yield the commands that add and delete the firewall rules of the changed hooks."""
+    added, removed = change.hook_rules("added"), change.hook_rules("removed")
+    for rule in added:
+        yield f"{rule.check} 2>/dev/null || {rule.add}"
+    for rule in removed:
+        if all(rule.check != other.check for other in added):  # Otherwise, the hook has only moved.
+            yield f"{rule.delete} {_IF_PRESENT}"
 
 
 def _bridge_memberships(change: NetworkChange) -> Iterator[str]:
@@ -271,6 +282,7 @@ def _restart_and_adjust(restarts: Restarts, ifdown: str) -> Activation:
     after += _withdrawals(change, change.old)
     after += _starts(change, started)
     after += _adjustments(change, started)
+    after += _hook_rules(change)
     after += _shutdowns(change)
     return Activation(probe="command -v ifup", before=before, after=after)
 

@@ -17,8 +17,8 @@ from .kernel_checks import kernel_checks
 from .model import Instructions
 
 _NOTE = (
-    "No collected file produces the faulty state, so only the running state changes. The fault will return "
-    "if a script or a program has caused it."
+    "These commands change only the running state. The fault will return if a script or a program has "
+    "caused it."
 )
 
 

@@ -8,6 +8,9 @@ from functools import cached_property
 
 from multicast_harness._internal.changes.change_check.line_diff import changed_settings
 from multicast_harness._internal.changes.needs.ignored_lines import stanza_of
+from multicast_harness._internal.ingest.configs.linux.firewall_hooks import RuleCommands, parse_last_rule
+from multicast_harness._internal.ingest.live_commands import reverts_hook
+from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
@@ -89,6 +92,10 @@ class NetworkChange:
             is_route = any(route.line == setting.line.number for route in host.routes)
             if setting.is_used or is_route:
                 continue
+            if reverts_hook((*self.before.files, *self.after.files), setting.line.text):
+                continue
+            if change.kind != "moved" and _hook_rule(host, setting.line):
+                continue
             if setting.subjects:
                 names.add(setting.subjects[0])
                 continue
@@ -97,6 +104,20 @@ class NetworkChange:
             if interface is not None:
                 names.add(interface)
         return names
+
+    def hook_rules(self, kind: str) -> list[RuleCommands]:
+        """Return the rules of the "added" or "removed" hooks that need no restart."""
+        rules: list[RuleCommands] = []
+        if not (self.before.configuration and self.after.configuration):
+            return rules
+        host, active = (self.before, self.old) if kind == "removed" else (self.after, self.new)
+        assert host.configuration is not None
+        for change in changed_settings(self.before.configuration, self.after.configuration):
+            line = change.setting.line
+            rule = _hook_rule(host, line) if change.kind == kind else None
+            if rule is not None and stanza_of(host.configuration, line) in active:
+                rules.append(rule)
+        return rules
 
     def with_upper_vlans(self, names: set[str]) -> set[str]:
         """Return some interfaces, and the VLAN interfaces that would disappear together with them."""
@@ -147,6 +168,12 @@ class NetworkChange:
             if master is not None and master.is_ovs:
                 return True
         return False
+
+
+def _hook_rule(host: Host, line: Line) -> RuleCommands | None:
+    assert host.configuration is not None
+    later = (other.text for other in host.configuration.ledger.lines if other.number > line.number)
+    return parse_last_rule(line.text, later)
 
 
 def _fixed_attributes(interface: ActiveInterface) -> tuple[object, ...]:

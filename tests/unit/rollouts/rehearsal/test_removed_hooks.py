@@ -1,0 +1,58 @@
+"""The runbook and the replica revert the entry of a removed hook without restarting its interface."""
+
+from dataclasses import replace
+
+import pytest
+from multicast_harness._internal.changes.change_check.line_diff import changed_settings
+from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
+from multicast_harness._internal.ingest.site_network.hosts import RecordedState
+from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
+from multicast_harness._internal.rollouts.rehearsal.host_coverage import applied_changes
+from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
+from multicast_harness._internal.rollouts.rehearsal.links import reconcile
+from multicast_harness._internal.site.host_files import HostFile
+
+from support.sites.rehearsed_hosts import parse_host
+
+FILE = "auto eno1\niface eno1 inet static\n address 10.0.0.3/24\n"
+DROP = "iptables -I INPUT -p udp -j DROP"
+
+
+def host(*hooks):
+    return parse_host(FILE + "".join(f" post-up {hook}\n" for hook in hooks))
+
+
+def test_last_firewall_hook_changes_without_a_restart():
+    removal = NetworkChange(before=host(DROP), after=host())
+    undo = NetworkChange(before=host(), after=host(DROP))
+    assert removal.opaque == undo.opaque == set()
+    assert [rule.delete for rule in removal.hook_rules("removed")] == [DROP.replace("-I", "-D")]
+    assert [rule.add for rule in undo.hook_rules("added")] == [DROP]
+
+
+def test_hook_that_precedes_another_rule_needs_a_restart():
+    accept = "iptables -I INPUT -p udp --dport 5405 -j ACCEPT"
+    change = NetworkChange(before=host(accept), after=host(DROP, accept))
+    assert (change.opaque, change.hook_rules("added")) == ({"eno1"}, [])
+
+
+@pytest.mark.parametrize(("rest", "is_applied"), [("", True), ("; /usr/local/bin/tune", False)])
+def test_removed_route_hook_is_applied_unless_it_has_another_command(rest, is_applied):
+    before, after = host(f"ip route replace 10.0.0.0/25 via 10.0.0.254{rest}"), host()
+    (change,) = changed_settings(before.configuration, after.configuration)
+    assert bool(applied_changes([change], before, after)) is is_applied
+
+
+def test_replica_has_a_neighbour_entry_until_the_fix_deletes_it():
+    entry = "10.0.0.1 dev eno1 lladdr 02:00:00:00:09:09 nud permanent"
+    addition = f"ip neighbour replace {entry}"
+    recorded = RecordedState(stale_neighbours=(tuple(entry.split()),))
+    live = HostFile(path=LIVE_NETWORK, name="", text="ip neigh del 10.0.0.1 dev eno1", undo=(addition,))
+    before, after = (
+        replace(host(addition), recorded=recorded),
+        replace(host(), recorded=recorded, files=(live,)),
+    )
+    assert not NetworkChange(before=before, after=after).opaque
+    old, new = host_table(before, ()), host_table(after, ())
+    assert [command.argv[:3] for command in reconcile(old, new)] == [("ip", "neighbour", "flush")]
+    assert list(map(str, reconcile(new, old))) == [addition]
