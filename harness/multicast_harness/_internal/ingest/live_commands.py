@@ -17,7 +17,7 @@ from ..diagnosis.topics.hosts.host_state import HostState
 from ..facts import KernelSetting
 from ..facts.hosts import BridgeVlans, Interface, Neighbour, Route, RouteTable, RoutingRule
 from ..site.firewall import RuleLine, parse_rule_lines
-from ..site.host_files import HostFile
+from ..site.host_files import HostFile, deleted_neighbour_entries
 from ..site.openings import parse_insertion
 from .bundles import InputFileError
 from .configs.linux.added_entries import is_neighbour_hook
@@ -198,14 +198,6 @@ def deleted_neighbour(command: str) -> str:
     """Return the address whose neighbour entry a command deletes, or an empty string for another command."""
     match = re.fullmatch(_NEIGHBOUR, command)
     return match[1] if match else ""
-
-
-def deleted_neighbour_entries(files: Iterable[HostFile]) -> Iterator[tuple[str, ...]]:
-    """Yield the recorded entries that live commands delete. Each begins with ``ADDRESS dev INTERFACE``."""
-    for file in files:
-        for command in file.undo:
-            if command.startswith("ip neighbour replace "):
-                yield tuple(command.split()[3:])
 
 
 def reverts_hook(files: Iterable[HostFile], line: str) -> bool:

@@ -75,3 +75,11 @@ def files_differ(old: Sequence[HostFile], new: Sequence[HostFile]) -> bool:
         before.pop(HOSTS_FILE, None)
         after.pop(HOSTS_FILE, None)
     return before != after
+
+
+def deleted_neighbour_entries(files: Iterable[HostFile]) -> Iterator[tuple[str, ...]]:
+    """Yield the recorded entries that live commands delete. Each begins with ``ADDRESS dev INTERFACE``."""
+    for file in files:
+        for command in file.undo:
+            if command.startswith("ip neighbour replace "):
+                yield tuple(command.split()[3:])

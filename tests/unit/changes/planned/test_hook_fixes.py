@@ -1,12 +1,13 @@
 """A fix edits the hook that would restore its fault at the next boot."""
 
+import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
 
-from support.sites.collected_sites import INTERFACES, write_site
+from support.sites.collected_sites import INTERFACES, interfaces_file, write_site
 
 FILE = "auto eno1\niface eno1 inet static\n address 10.0.0.3/24\n"
 RULES = "*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n"
@@ -80,3 +81,27 @@ def test_neighbour_entry_is_deleted_together_with_its_hook(tmp_path, name):
 
 def test_neighbour_hook_with_another_command_needs_a_manual_edit(tmp_path):
     assert plan(tmp_path, f"ip neigh add {ENTRY}; ip link set eno1 mtu 9000", DELETE).obstacles
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("rules", "is_doubted"),
+    [
+        (["-p udp -j DROP"], True),
+        (["-p udp -j DROP", "-p udp --dport 53 -j ACCEPT"], True),
+        (["-p udp -j DROP", "-p udp -j ACCEPT"], False),
+        (["-p udp --dport 53 -j DROP"], False),
+    ],
+)
+def test_opened_firewall_is_unverified_if_a_hook_would_close_it_again(tmp_path, rules, is_doubted):
+    hooks = "".join(f" post-up iptables -I INPUT {rule}\n" for rule in rules)
+    closed = RULES.replace("COMMIT", "-A INPUT -p udp -j DROP\nCOMMIT")
+    for name, saved in (("old", closed), ("new", RULES)):
+        texts = {
+            INTERFACES: interfaces_file(3) + hooks,
+            "iptables-save -c": closed,
+            "/etc/iptables/rules.v4": saved,
+        }
+        write_site(tmp_path / name, [(1, 2), (3,)], {3: texts})
+    result = mcast.check_change(tmp_path / "old", tmp_path / "new")
+    assert any(entry.file.endswith(INTERFACES) for entry in result.unverified) is is_doubted

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness._internal.changes.change_check.line_diff import changed_settings
+from multicast_harness._internal.ingest.configs.linux.commands import is_strict_arp_hook
 from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
 from multicast_harness._internal.ingest.site_network.hosts import RecordedState
 from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
@@ -41,6 +42,11 @@ def test_removed_route_hook_is_applied_unless_it_has_another_command(rest, is_ap
     before, after = host(f"ip route replace 10.0.0.0/25 via 10.0.0.254{rest}"), host()
     (change,) = changed_settings(before.configuration, after.configuration)
     assert bool(applied_changes([change], before, after)) is is_applied
+
+
+@pytest.mark.parametrize("value", ["1", "2", "8", "1; tune"])
+def test_only_the_first_level_of_arp_ignore_counts_as_strict_arp(value):
+    assert is_strict_arp_hook(f" post-up sysctl -qw net.ipv4.conf.eno1.arp_ignore={value}") is (value == "1")
 
 
 def test_replica_has_a_neighbour_entry_until_the_fix_deletes_it():

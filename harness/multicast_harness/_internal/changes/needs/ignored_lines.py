@@ -13,7 +13,7 @@ from multicast_harness._internal.ingest.configs.base.line_scope import LineScope
 from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
 from multicast_harness._internal.ingest.configs.linux import option_effects
-from multicast_harness._internal.ingest.configs.linux.commands import parse_firewall_hook
+from multicast_harness._internal.ingest.configs.linux.commands import is_strict_arp_hook, parse_firewall_hook
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_groups import PARTIAL_WILDCARD
 from multicast_harness._internal.ingest.draft.hosts.settings import filtering_settings
@@ -161,6 +161,8 @@ def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[Ig
             continue
         if line.number in configuration.device.rejected:
             continue  # The route lookup evaluates this line.
+        if is_strict_arp_hook(line.text):
+            continue  # A traced path always ends at the interface that has the address.
         rules = [option_effects.rule_for(clause.text) for clause in configuration.ledger.clauses(line)]
         if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
             continue  # Such a setting cannot remove a path.

@@ -25,6 +25,15 @@ def momentary_properties(
             if holds and key.aspect in _RESTORED_BY_QUERIES:
                 yield key
 
+    for node, peer, link in _misaddressed_links(start.state):
+        broken = Property(Aspect.LINK, (node, peer), link)
+        if observed.holds.get(broken) is False and shown.holds.get(broken) is False:
+            # The other nodes reach both ends, so the order of events decides which end they exclude.
+            for key in observed.holds.keys() - {Property.of_pair(Aspect.PEERS, (node, peer))}:
+                is_pair_of_end = key.aspect is Aspect.PEERS and (node in key.nodes or peer in key.nodes)
+                if is_pair_of_end or key.aspect in {Aspect.MEMBERSHIP, Aspect.QUORUM}:
+                    yield key
+
     for node, link, rivals in _contested_addresses(start.state):
         if not (_has_failure(observed, node, link) and _has_failure(shown, node, link)):
             continue
@@ -35,6 +44,16 @@ def momentary_properties(
             may_be_excluded = key.aspect in _MEMBERSHIPS and not rivals.isdisjoint(key.nodes)
             if may_be_excluded or _concerns(key, node, link):
                 yield key
+
+
+def _misaddressed_links(state: SiteState) -> Iterator[tuple[str, str, int]]:
+    """Yield the node, the peer and the link of each wrong neighbour entry for a ring address."""
+    for node, host in state.powered_hosts.items():
+        for stale, *_ in host.stale_neighbours:
+            for peer, config in state.running.items():
+                for link, address in link_addresses(config, peer).items():
+                    if str(address) == stale:
+                        yield node, peer, link
 
 
 def _contested_addresses(state: SiteState) -> Iterator[tuple[str, int, set[str]]]:

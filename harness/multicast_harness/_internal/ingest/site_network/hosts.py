@@ -13,14 +13,18 @@ from typing import NamedTuple
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.host_files import HOSTS_FILE, HostFile, effective_entries
+from multicast_harness._internal.site.host_files import (
+    HOSTS_FILE,
+    HostFile,
+    deleted_neighbour_entries,
+    effective_entries,
+)
 from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface, resolve_interface
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from ..configs.read import Configuration
 from ..draft.bonds import kernel_mode
-from ..live_commands import deleted_neighbour_entries
 
 
 class Bundling(Enum):

@@ -21,7 +21,6 @@ from multicast_harness._internal.changes.needs.running_state import (
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.versions import Versions
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.live_commands import deleted_neighbour_entries
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import (
     WHOLE_HOST,
@@ -29,6 +28,7 @@ from multicast_harness._internal.ingest.site_network.hosts import (
     PolicyRoute,
     RecordedState,
 )
+from multicast_harness._internal.site.host_files import deleted_neighbour_entries
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
 from .recorded_links import with_recorded_links

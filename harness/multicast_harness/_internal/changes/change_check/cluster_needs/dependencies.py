@@ -22,6 +22,7 @@ from multicast_harness._internal.changes.needs.crossings import (
 from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
 from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLine, IgnoredLines
 from multicast_harness._internal.changes.needs.packets import denies_packet
+from multicast_harness._internal.changes.needs.returning_drops import returning_drops
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
@@ -67,6 +68,7 @@ class LineDependencies:
     ) -> None:
         self._trace = trace
         self._old, self._sites, self._possible_ports = versions[0], sites, possible_ports
+        self._new = versions[-1]
         self._lines = IgnoredLines(versions, sites[0])
 
     def doubts(self, states: Iterable[SiteState]) -> list[Unverified]:
@@ -84,6 +86,9 @@ class LineDependencies:
                 findings.setdefault(key, finding)
             for switch_vlan, finding in self._untested_vlans(state):
                 findings.setdefault(switch_vlan, finding)
+        for file, number, need in returning_drops(self._old, self._new, self._trace):
+            reason = f"the firewall rule of a hook may break {need} again at the next boot or reload"
+            findings[file, number] = Unverified(file=file, line=number, reason=reason, needs_input=True)
         return list(findings.values())
 
     def crossed_lines(self, state: SiteState) -> list[Assumption]:

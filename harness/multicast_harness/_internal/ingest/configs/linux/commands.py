@@ -51,6 +51,9 @@ _SHELL = frozenset({"sh", "bash", "dash"})
 _EXPANSION = re.compile(r"[$*?`\[{]")
 """Matches the characters that trigger shell expansion."""
 _FIREWALL_HOOK = re.compile(r"\s*(?:pre-|post-)?up\s+(?:\S*/)?(?P<tool>ip6?tables)\s(?P<arguments>.*)")
+_STRICT_ARP_HOOK = re.compile(
+    r"\s*(?:pre-|post-)?up\s+(?:\S*/)?sysctl(?: -[qw]+)* net\.ipv4\.conf\.[\w/$-]+\.arp_ignore=1\s*"
+)
 _MAX_LENGTH = 4000
 
 
@@ -75,6 +78,11 @@ def parse_firewall_hook(text: str) -> list[str]:
     if hook is None or _EXPANSION.search(text) or _SEPARATOR.search(text):
         return []
     return [hook["tool"], *hook["arguments"].replace('"', " ").replace("'", " ").split()]
+
+
+def is_strict_arp_hook(text: str) -> bool:
+    """Return whether a hook only stops an interface from answering ARP for another interface's address."""
+    return _STRICT_ARP_HOOK.fullmatch(text) is not None
 
 
 def split_commands(text: str) -> list[list[str]]:

@@ -51,6 +51,12 @@ def parse_dropping_hooks(line: str) -> list[DroppingHook]:
     return hooks
 
 
+def inserts_accepting_rule(line: str) -> bool:
+    """Return whether a line is a hook that inserts an accepting rule."""
+    words = {word.strip("\"'") for word in line.split()}
+    return bool(_START.match(line) and words & _INSERTIONS and words & {"ACCEPT", "accept"})
+
+
 def only_drops(line: str) -> bool:
     """Return whether a line is a hook whose only effect is that iptables drops some packets."""
     return any(hook.command for hook in parse_dropping_hooks(line))
