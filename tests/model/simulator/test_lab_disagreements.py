@@ -344,3 +344,11 @@ def test_early_query_of_a_bridge_could_restore_a_membership(timeline, causes):
     network = one_switch(f"profile: linux-bridge, membership_interval: 15s, {querier}")
     verdict = verdict_of(network, STREAM, "deliver: s, to: n3, from: 40s, result: none", timeline)
     assert random_causes(verdict) == causes
+
+
+@pytest.mark.parametrize(("version", "causes"), [(2, ["last-reporter"]), (3, [])])
+def test_queries_after_a_leave_depend_on_the_last_reporter(version, causes):
+    network = one_switch() + f", routers: {{r1: {{on: sw, querier: {{version: {version}}}}}}}"
+    expectation = "queries: n1, group: 239.1.1.1, count: {at_most: 4}"
+    verdict = verdict_of(network, STREAM, expectation, "{at: 30s, leave: {node: n3, stream: s}}")
+    assert random_causes(verdict) == causes

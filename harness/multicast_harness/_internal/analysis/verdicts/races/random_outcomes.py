@@ -60,6 +60,8 @@ _REASONS = {
     "bridge-timer": "the timers of a real Linux bridge can expire late, or restart when a link changes",
     "suppression": "the host that answers a query first suppresses the reports of the others, so a switch "
     "learns a random subset of the members",
+    "last-reporter": "only the host that answered the last query first sends a leave, which triggers "
+    "group-specific queries",
     "join-order": "a switch has reached its group limit, and the order of simultaneous joins decides which "
     "groups it learns",
 }
@@ -107,6 +109,8 @@ class RandomOutcomes:
                 causes.append("late-renewal")
             if self._depends_on_bridge_timers(expectation, evaluated, domain):
                 causes.append("bridge-timer")
+            if isinstance(expectation, ExpectQueries) and expectation.group and _may_omit_leave(domain):
+                causes.append("last-reporter")
             causes += self._response_races(expectation, evaluated, domain)
         for cause in dict.fromkeys(causes):
             reason = f"{_REASONS[cause]}; another seed or a lab can give another result"
@@ -270,9 +274,7 @@ class RandomOutcomes:
             if update.present and query_round not in checked_rounds:
                 checked_rounds.add(query_round)
                 configs = domain.switches[update.switch].configs
-                may_suppress = any(
-                    item.floods_reports or item.relay_reports_to is RelayTo.ALL for item in configs
-                )
+                may_suppress = any(map(_relays_reports_to_hosts, configs))
                 if may_suppress and self._lacks_member(update, max(latest_s, evaluated.from_s)):
                     yield "suppression"
 
@@ -291,6 +293,21 @@ class RandomOutcomes:
                 has_left = event.cause.kind in {CauseKind.FAST_LEAVE, CauseKind.LEAVE_UNANSWERED}
                 is_missing[event.port] = not (event.present or has_left)
         return any(is_missing.values()) and not all(is_missing.values())
+
+
+def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:
+    return config.floods_reports or config.relay_reports_to is RelayTo.ALL
+
+
+def _may_omit_leave(domain: Domain) -> bool:
+    """Return whether a host leaves a group whose reports may have been suppressed (RFC 2236 section 3)."""
+    has_old_querier = any(querier.version < domain.dialect.records_version for querier in domain.queriers)
+    if not domain.saw(ActionKind.LEAVE) or not (has_old_querier or domain.mixes_versions):
+        return False
+    for switch in domain.switches.values():
+        if not switch.snoops or any(map(_relays_reports_to_hosts, switch.configs)):
+            return True
+    return False
 
 
 def _first_required_loss_s(plan: Plan, expectation: Expectation) -> float | None:
