@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
+from ..plan.types.devices import FirewallCommand
 from ..site.firewall import Table
 from ..site.ufw_files import UFW_FILES, listing_after_reload
 from .bundles import InputFileError, Member
@@ -67,6 +68,18 @@ def find_changed_listing(members: Iterable[Member], command: str) -> Member | No
         if is_listing and (text := with_inserted_rule(member.text(), command)):
             return member.with_text(text)
     return None
+
+
+def boot_commands(members: Iterable[Member]) -> Iterator[FirewallCommand]:
+    """Yield the commands that load the complete rule files of a host at boot."""
+    for member in members:
+        listing = _LISTINGS.get(member.path)
+        if listing is None or member.path in UFW_FILES.values():
+            continue
+        if listing.startswith("nft"):
+            yield FirewallCommand(tool="nft", arguments=("-f", "-"), text=member.text())
+        else:
+            yield FirewallCommand(tool=listing.replace("save", "restore"), arguments=(), text=member.text())
 
 
 def _with_live_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:

@@ -105,3 +105,19 @@ def test_opened_firewall_is_unverified_if_a_hook_would_close_it_again(tmp_path, 
         write_site(tmp_path / name, [(1, 2), (3,)], {3: texts})
     result = mcast.check_change(tmp_path / "old", tmp_path / "new")
     assert any(entry.file.endswith(INTERFACES) for entry in result.unverified) is is_doubted
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_saved", [True, False])
+def test_script_is_a_doubt_only_if_no_file_contains_the_dropping_rule(tmp_path, is_saved):
+    closed = RULES.replace("COMMIT", "-A INPUT -p udp -j DROP\nCOMMIT")
+    opened = RULES.replace("COMMIT", "-A INPUT -p udp -j ACCEPT\nCOMMIT")
+    for name, saved in (("old", closed if is_saved else RULES), ("new", opened)):
+        texts = {
+            INTERFACES: interfaces_file(3) + " post-up /usr/local/sbin/harden\n",
+            "iptables-save -c": closed,
+            "/etc/iptables/rules.v4": saved,
+        }
+        write_site(tmp_path / name, [(1, 2), (3,)], {3: texts})
+    result = mcast.check_change(tmp_path / "old", tmp_path / "new")
+    assert any(entry.file.endswith(INTERFACES) for entry in result.unverified) is not is_saved

@@ -22,7 +22,7 @@ from multicast_harness._internal.changes.needs.crossings import (
 from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
 from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLine, IgnoredLines
 from multicast_harness._internal.changes.needs.packets import denies_packet
-from multicast_harness._internal.changes.needs.returning_drops import returning_drops
+from multicast_harness._internal.changes.needs.returning_drops import returning_drops, scripted_drops
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
@@ -86,6 +86,9 @@ class LineDependencies:
                 findings.setdefault(key, finding)
             for switch_vlan, finding in self._untested_vlans(state):
                 findings.setdefault(switch_vlan, finding)
+        for file, number, need in scripted_drops(self._old, self._new, self._sites[0], self._trace):
+            reason = f"no file contains the rule that breaks {need}, so this script may add it again"
+            findings[file, number] = Unverified(file=file, line=number, reason=reason)
         for file, number, need in returning_drops(self._old, self._new, self._trace):
             reason = f"the firewall rule of a hook may break {need} again at the next boot or reload"
             findings[file, number] = Unverified(file=file, line=number, reason=reason, needs_input=True)

@@ -13,6 +13,8 @@ _IGNORED_FAILURE = re.compile(r"\s*\|\|\s*true\s*$")
 _SINGLE_RULE = re.compile(
     _START.pattern + r"(?:\S*/)?(?P<tool>ip6?tables) (?P<verb>-[AI]) (?P<rule>(?:IN|OUT)PUT -[\w .:,/!-]+)"
 )
+_SCRIPT = re.compile(r"(?:\S*/)?(?:ba|da)?sh|\S+\.sh|/(?!(?:usr/)?s?bin/)\S+")
+"""Matches a shell, and any program outside the folders of the distribution."""
 _ADDITIONS = frozenset({"-A", "--append", "add", "-P", "--policy"})
 _INSERTIONS = frozenset({"-I", "--insert", "insert"})
 
@@ -49,6 +51,14 @@ def parse_dropping_hooks(line: str) -> list[DroppingHook]:
                 DroppingHook(prefix=start[0], tool=tool, words=words, inserts=inserts, command=command)
             )
     return hooks
+
+
+def calls_script(line: str) -> bool:
+    """Return whether a line is a hook that runs a script, which may add any rule."""
+    start = _START.match(line)
+    if start is None:
+        return False
+    return any(_SCRIPT.fullmatch(program) for program, *_ in split_commands(line[start.end() :]))
 
 
 def inserts_accepting_rule(line: str) -> bool:
