@@ -352,3 +352,10 @@ def test_queries_after_a_leave_depend_on_the_last_reporter(version, causes):
     expectation = "queries: n1, group: 239.1.1.1, count: {at_most: 4}"
     verdict = verdict_of(network, STREAM, expectation, "{at: 30s, leave: {node: n3, stream: s}}")
     assert random_causes(verdict) == causes
+
+
+@pytest.mark.parametrize(("start", "causes"), [("10s", ["expiry-order"]), ("25s", [])])
+def test_lossless_change_to_flooding_depends_on_the_order_of_expiry(start, causes):
+    network = one_switch("profile: class-b, membership_interval: 20s")
+    verdict = verdict_of(network, STREAM.replace("10/s", "20/m"), f"deliver: s, from: {start}, result: all")
+    assert random_causes(verdict) == causes

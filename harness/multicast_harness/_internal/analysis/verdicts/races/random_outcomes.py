@@ -16,7 +16,12 @@ from multicast_harness._internal.analysis.observations.model import Mode, TableU
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.snooping_config import GroupLimit, RelayTo, SnoopingConfig
+from multicast_harness._internal.net.protocols.snooping_config import (
+    GroupLimit,
+    RelayTo,
+    SnoopingConfig,
+    Unregistered,
+)
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from multicast_harness._internal.plan.types.model import (
     ActionKind,
@@ -60,6 +65,8 @@ _REASONS = {
     "bridge-timer": "the timers of a real Linux bridge can expire late, or restart when a link changes",
     "suppression": "the host that answers a query first suppresses the reports of the others, so a switch "
     "learns a random subset of the members",
+    "expiry-order": "a switch floods a group only after its last membership has expired, and the members "
+    "that expire earlier lose datagrams until then",
     "last-reporter": "only the host that answered the last query first sends a leave, which triggers "
     "group-specific queries",
     "join-order": "a switch has reached its group limit, and the order of simultaneous joins decides which "
@@ -270,6 +277,8 @@ class RandomOutcomes:
                 response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated, update)
             ):
                 yield "response-time"
+            if latest_s > evaluated.from_s and _needs_to_expire_last(expectation, update, responses, domain):
+                yield "expiry-order"
             query_round = (update.switch, update.group, latest_s)
             if update.present and query_round not in checked_rounds:
                 checked_rounds.add(query_round)
@@ -293,6 +302,22 @@ class RandomOutcomes:
                 has_left = event.cause.kind in {CauseKind.FAST_LEAVE, CauseKind.LEAVE_UNANSWERED}
                 is_missing[event.port] = not (event.present or has_left)
         return any(is_missing.values()) and not all(is_missing.values())
+
+
+def _needs_to_expire_last(
+    expectation: Expectation, update: TableUpdate, responses: list[DelayedUpdate], domain: Domain
+) -> bool:
+    """Return whether lossless delivery needs flooding to begin when one of several entries expires."""
+    if update.present or not isinstance(expectation, ExpectDelivery) or expectation.loss_at_most > 0:
+        return False
+    if all(item.unregistered is not Unregistered.FLOOD for item in domain.switches[update.switch].configs):
+        return False
+    for response in responses:
+        other = response.update
+        is_same_group = (other.switch, other.group) == (update.switch, update.group)
+        if is_same_group and other.port != update.port and not other.present:
+            return True
+    return False
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:
