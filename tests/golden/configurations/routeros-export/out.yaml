@@ -158,7 +158,6 @@ lines:
   - '25: add bridge=br-rack fast-leave=yes interface=ether1 pvid=44'
   - '27: add bridge=br-rack frame-types=admit-only-vlan-tagged interface=bond-up \'
   - '28: unknown-multicast-flood=no'
-  - '37: set 0 mirror-source=none'
   - '39: set 3 default-vlan-id=auto'
   - '40: set ether2-pve2 limit-unknown-multicasts=yes storm-rate=5'
   - '50: add interface=ether7 upstream=yes'
