@@ -7,7 +7,7 @@ import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.start_comparison import (
+from multicast_harness._internal.changes.needs.start_state.start_comparison import (
     agrees_with_evidence,
     start_mismatches,
 )

@@ -8,9 +8,9 @@ import pytest
 from multicast_harness import diagnose_case, rehearse, write_fix
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.case.site_needs import SiteNeeds
-from multicast_harness._internal.changes.needs import start_comparison
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.evidence import read_evidence
+from multicast_harness._internal.changes.needs.start_state import start_comparison
 from multicast_harness._internal.changes.needs.versions import resolve_versions
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.errors import ExitCode

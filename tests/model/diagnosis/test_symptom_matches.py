@@ -9,7 +9,7 @@ from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.case.loss_trace import with_directions
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.start_comparison import agrees_with_evidence
+from multicast_harness._internal.changes.needs.start_state.start_comparison import agrees_with_evidence
 from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import ExitCode

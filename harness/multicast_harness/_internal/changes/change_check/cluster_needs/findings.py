@@ -8,7 +8,7 @@ from multicast_harness._internal.changes.needs.crossings import traced_routes
 from multicast_harness._internal.changes.needs.end_state.host_behaviour import reload_assumptions
 from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
 from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
-from multicast_harness._internal.changes.needs.start_comparison import start_mismatches
+from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.load import Site
 from ..line_diff import SettingChange
 from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts

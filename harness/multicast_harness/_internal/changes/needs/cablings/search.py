@@ -24,7 +24,7 @@ from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans
 from ..assessment import Assessment
 from ..flows import NamedFlow
-from ..start_comparison import agrees_with_evidence, observed_pattern
+from ..start_state.start_comparison import agrees_with_evidence, observed_pattern
 from ..state import RolloutSetting, SiteState
 from ..versions import Versions, resolve_versions
 from .open_links import End, FreePort, OpenLink, OpenLinks

@@ -11,7 +11,7 @@ from multicast_harness._internal.engine.runner.sensitivity import unknown_of
 from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
 from multicast_harness._internal.ingest.load import Site
 from ..multicast import MulticastDelivery
-from ..start_comparison import agrees_with_evidence, observed_pattern
+from ..start_state.start_comparison import agrees_with_evidence, observed_pattern
 from ..state import SiteState
 from ..unknown_queriers import describe_unknown_querier, switch_queriers
 from .stated_multicast import (

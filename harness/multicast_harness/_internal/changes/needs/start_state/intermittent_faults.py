@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from multicast_harness._internal.health.comparison import Aspect, HealthPattern, Property
-from .assessment import Assessment
-from .state import SiteState, link_addresses
+from ..assessment import Assessment
+from ..state import SiteState, link_addresses
 
 _MEMBERSHIPS = frozenset({Aspect.PEERS, Aspect.MEMBERSHIP})
 _RESTORED_BY_QUERIES = _MEMBERSHIPS | {Aspect.RING}

@@ -17,13 +17,13 @@ from multicast_harness._internal.health.comparison import (
 from multicast_harness._internal.health.symptom import Symptom
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.terminal import replace_unprintable
-from .assessment import Assessment
-from .catalogue import QUORUM_DEVICE
-from .evidence import read_evidence
+from ..assessment import Assessment
+from ..catalogue import QUORUM_DEVICE
+from ..evidence import read_evidence
+from ..predicted_health import loses_large_packets, predict_pattern, tracked_properties
+from ..running_state import with_absent_nodes, with_daemons, with_listed_interfaces
+from ..state import SiteState, link_addresses
 from .intermittent_faults import momentary_properties
-from .predicted_health import loses_large_packets, predict_pattern, tracked_properties
-from .running_state import with_absent_nodes, with_daemons, with_listed_interfaces
-from .state import SiteState, link_addresses
 
 _MISSING_FAULT = (
     "run mcast diagnose, and add the configuration of the device that it names; if no file contains the "
