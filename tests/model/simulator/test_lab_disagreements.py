@@ -359,3 +359,10 @@ def test_lossless_change_to_flooding_depends_on_the_order_of_expiry(start, cause
     network = one_switch("profile: class-b, membership_interval: 20s")
     verdict = verdict_of(network, STREAM.replace("10/s", "20/m"), f"deliver: s, from: {start}, result: all")
     assert random_causes(verdict) == causes
+
+
+@pytest.mark.parametrize(("limit", "subjects"), [("30/s", ["lossy-link"]), ("500/s", [])])
+def test_storm_control_that_can_drop_join_messages_is_an_assumption(limit, subjects):
+    network = one_switch(f"profile: class-d, storm_control: {limit}")
+    verdict = verdict_of(network, CLUSTER.replace("udpu", "udp"), "cluster: ring, at: 20s, quorate: all")
+    assert races(verdict) == subjects

@@ -25,7 +25,7 @@ from ..host_load import end_time_s
 from ..model import Status, Verdict
 from ..outages import evaluate_with_outages
 from ..token_filters import has_stateful_token_filter
-from .random_outcomes import HEAVY_LOSS, lossy_periods
+from .random_outcomes import HEAVY_LOSS, lossy_periods, snooping_configurations
 
 _DETECTION_TOKENS = 2.2
 """The token timeout plus the default consensus timeout, in token timeouts."""
@@ -33,6 +33,8 @@ _MARGIN_TOKENS = 0.3
 """The time by which corosync's events differ from those of the built-in node, in token timeouts."""
 _FAILED_FIRST_MERGES = 2
 """The number of attempts that can fail while three or more nodes start at the same time."""
+_JOINS_PER_S = 20
+"""The rate at which a node repeats its join message by default."""
 _SAFE_OUTAGE_TOKENS = 0.6
 """The outage that a ring survives at any phase of the token's retransmissions, in token timeouts."""
 _SAFE_KNET_OUTAGE_TOKENS = 0.2
@@ -162,8 +164,21 @@ class ClusterRaces:
                 if is_silent and len(members) > 1 and (is_last or until_s - formed_s > shortest_s):
                     yield formed_s, pause[1]
 
+    @cached_property
+    def _has_limited_joins(self) -> bool:
+        """Whether storm control can drop some of the multicast join messages while a ring forms."""
+        if self._cluster.destination is None:
+            return False
+        joins_per_s = _JOINS_PER_S * len(self._cluster.hosts)
+        for _, config in snooping_configurations(self._history.plan):
+            if any(0 < limit.rate_per_s < joins_per_s for limit in config.storm_control):
+                return True
+        return False
+
     def _lossy_periods(self) -> Iterator[Period]:
         """Yield the periods of random loss that is heavy, or that has disturbed the cluster in this run."""
+        if self._has_limited_joins:
+            yield 0.0, self._history.plan.duration_s
         failures_s = []
         for event in self._events:
             is_link_failure = isinstance(event, ClusterLink) and not event.up

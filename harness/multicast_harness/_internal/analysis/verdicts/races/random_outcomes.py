@@ -86,6 +86,16 @@ def lossy_periods(plan: Plan) -> Iterator[tuple[Impairment, float, float]]:
             next_change_s[end.end] = at_s
 
 
+def snooping_configurations(plan: Plan) -> list[tuple[str, SnoopingConfig]]:
+    """Return every snooping configuration of a run, with the name of its switch."""
+    configurations: list[tuple[str, SnoopingConfig]] = []
+    for switch in plan.switches:
+        configurations += [(switch.name, config) for config in switch.behaviour.values()]
+    for action in plan.actions:
+        configurations += [(action.target, config) for config in action.behaviour.values()]
+    return configurations
+
+
 class RandomOutcomes:
     """Finds the random values on which the verdicts of one prediction depend."""
 
@@ -93,12 +103,7 @@ class RandomOutcomes:
         self._history = history
         self._plan = history.plan
         self._losses = tuple(lossy_periods(self._plan))
-        self._configurations: list[tuple[str, SnoopingConfig]] = []
-        """Every snooping configuration of the run, with the name of its switch."""
-        for switch in self._plan.switches:
-            self._configurations += [(switch.name, config) for config in switch.behaviour.values()]
-        for action in self._plan.actions:
-            self._configurations += [(action.target, config) for config in action.behaviour.values()]
+        self._configurations = snooping_configurations(self._plan)
 
     def assumptions(
         self, expectation: Expectation, tool: PlanTool | None, evaluated: Evaluated, domains: list[Domain]
