@@ -16,11 +16,11 @@ from multicast_harness._internal.analysis.observations.model import Mode, TableU
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import Unregistered
 from multicast_harness._internal.net.protocols.snooping_config import (
     GroupLimit,
     RelayTo,
     SnoopingConfig,
-    Unregistered,
 )
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from multicast_harness._internal.plan.types.model import (
