@@ -102,8 +102,9 @@ class LiveNetwork:
             self._restore_carriers(link)
         if link.is_enabled == enables:
             return []
-        for address in (link.addresses or ()) if enables else ():
-            self._add_subnet(address, name)
+        if enables:
+            for address in link.addresses or ():
+                self._add_subnet(address, name)
         return [f"ip link set dev {name} {'down' if enables else 'up'}"]
 
     def _restore_carriers(self, lower: Interface) -> None:

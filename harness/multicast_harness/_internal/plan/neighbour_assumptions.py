@@ -122,15 +122,12 @@ def _path_changes(plan: Plan) -> Iterator[_Cause]:
 
 def _arp_flux(plan: Plan) -> Iterator[_Cause]:
     """Yield the filters and failures that concern a node with two interfaces in one broadcast domain."""
-    interfaces: dict[str, list[PlanHost]] = {}
-    for host in plan.hosts:
-        if host.node:
-            interfaces.setdefault(host.owner, [plan.host(host.owner)]).append(host)
+    interfaces = {host.owner: plan.interfaces_of(host.name) for host in plan.hosts if host.node}
     domains = find_domains((host.switch for own in interfaces.values() for host in own), plan.links)
     sharing: list[PlanHost] = []
     for own in interfaces.values():
         for first, second in combinations(own, 2):
-            if first.name != second.name and second.switch in domains[first.switch]:
+            if second.switch in domains[first.switch]:
                 sharing += (first, second)
     if not sharing:
         return

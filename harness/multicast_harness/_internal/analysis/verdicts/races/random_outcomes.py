@@ -282,7 +282,7 @@ class RandomOutcomes:
                 response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated, update)
             ):
                 yield "response-time"
-            if latest_s > evaluated.from_s and _needs_to_expire_last(expectation, update, responses, domain):
+            if latest_s > evaluated.from_s and self._needs_to_expire_last(expectation, update, domain):
                 yield "expiry-order"
             query_round = (update.switch, update.group, latest_s)
             if update.present and query_round not in checked_rounds:
@@ -299,6 +299,24 @@ class RandomOutcomes:
             responses += delayed_updates(self._history, switch, dialect)
         return responses
 
+    @cached_property
+    def _expiring_ports(self) -> dict[tuple[str, str], set[str]]:
+        """The ports whose membership expires after a delayed report, by switch and group."""
+        ports: dict[tuple[str, str], set[str]] = {}
+        for response in self._responses:
+            update = response.update
+            if not update.present:
+                ports.setdefault((update.switch, update.group), set()).add(update.port)
+        return ports
+
+    def _needs_to_expire_last(self, expectation: Expectation, update: TableUpdate, domain: Domain) -> bool:
+        """Return whether lossless delivery needs flooding to begin when one of several entries expires."""
+        if update.present or not isinstance(expectation, ExpectDelivery) or expectation.loss_at_most > 0:
+            return False
+        configs = domain.switches[update.switch].configs
+        floods = any(config.unregistered is Unregistered.FLOOD for config in configs)
+        return floods and len(self._expiring_ports[update.switch, update.group]) > 1
+
     def _lacks_member(self, learned: TableUpdate, at_s: float) -> bool:
         """Return whether a switch has still not relearned a port that it lost without a leave."""
         is_missing: dict[str, bool] = {}
@@ -307,22 +325,6 @@ class RandomOutcomes:
                 has_left = event.cause.kind in {CauseKind.FAST_LEAVE, CauseKind.LEAVE_UNANSWERED}
                 is_missing[event.port] = not (event.present or has_left)
         return any(is_missing.values()) and not all(is_missing.values())
-
-
-def _needs_to_expire_last(
-    expectation: Expectation, update: TableUpdate, responses: list[DelayedUpdate], domain: Domain
-) -> bool:
-    """Return whether lossless delivery needs flooding to begin when one of several entries expires."""
-    if update.present or not isinstance(expectation, ExpectDelivery) or expectation.loss_at_most > 0:
-        return False
-    if all(item.unregistered is not Unregistered.FLOOD for item in domain.switches[update.switch].configs):
-        return False
-    for response in responses:
-        other = response.update
-        is_same_group = (other.switch, other.group) == (update.switch, update.group)
-        if is_same_group and other.port != update.port and not other.present:
-            return True
-    return False
 
 
 def _relays_reports_to_hosts(config: SnoopingConfig) -> bool:
