@@ -4,7 +4,7 @@ python -m benchmarks.agreement.format_agreement [--seeds 0-299] [--folder FOLDER
 
 The reference is the kernel in virtual time, with the installed corosync. Odd seeds have a cluster. Each
 scenario has about 35 expectations, and each expectation counts as a separate result. A false pass is an
-expectation that the model passes without an assumption, and that the reference fails.
+expectation that the model passes without an assumption in strict mode, and that the reference fails.
 
 The reference shares the planner, the emulated switches, the probe tools and the evaluation with the model, so
 this comparison cannot find their errors. format_agreement_cases/coverage.py lists the omitted keys.

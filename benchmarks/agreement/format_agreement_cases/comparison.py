@@ -9,6 +9,7 @@ from pathlib import Path
 
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.batch.repetitions import with_repetitions
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import predict
@@ -82,7 +83,7 @@ def compare(folder: Path) -> list[Compared]:
         (plan,) = build_all(folder / MODEL_FILE)
     except ScenarioError as error:
         raise NotComparedError(f"model: {error}") from error
-    outcome = predict(plan).outcome
+    outcome = with_repetitions(predict(plan).outcome)
     if outcome.error is not None:
         raise NotComparedError(f"model: {outcome.error}")
     compared = []

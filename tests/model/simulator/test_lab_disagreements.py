@@ -20,7 +20,7 @@ def one_switch(switch="profile: class-d", third=""):
     )
 
 
-def verdict_of(network, traffic, expectation, timeline=""):
+def plan_of(network, traffic, expectation, timeline=""):
     text = f"""
         scenario: A reduced case
         source: agreement.format_agreement
@@ -31,7 +31,11 @@ def verdict_of(network, traffic, expectation, timeline=""):
         expect: [{{{expectation}}}]
     """
     (plan,) = build_all(Path("case.scenario.yaml"), text=text)
-    (verdict,) = predict(plan).outcome.verdicts
+    return plan
+
+
+def verdict_of(network, traffic, expectation, timeline=""):
+    (verdict,) = predict(plan_of(network, traffic, expectation, timeline)).outcome.verdicts
     return verdict
 
 
@@ -100,6 +104,12 @@ def test_join_order_is_an_assumption_above_the_group_limit(limit, causes):
     network = one_switch(f"profile: class-c, most_groups_per_port: {limit}")
     traffic = STREAM + ", other: {group: 239.1.1.2}"
     assert random_causes(verdict_of(network, traffic, "deliver: s, result: all")) == causes
+
+
+def test_static_group_counts_towards_the_group_limit():
+    network = one_switch("profile: class-c, most_groups: 2, static_groups: {239.1.1.9: [n1]}")
+    traffic = STREAM + ", other: {group: 239.1.1.2}"
+    assert random_causes(verdict_of(network, traffic, "deliver: s, result: all")) == ["join-order"]
 
 
 @pytest.mark.parametrize(("mtu", "status"), [(1400, Status.FAILED), (1500, Status.PASSED)])
@@ -366,3 +376,11 @@ def test_storm_control_that_can_drop_join_messages_is_an_assumption(limit, subje
     network = one_switch(f"profile: class-d, storm_control: {limit}")
     verdict = verdict_of(network, CLUSTER.replace("udpu", "udp"), "cluster: ring, at: 20s, quorate: all")
     assert races(verdict) == subjects
+
+
+@pytest.mark.parametrize(("updelay", "is_assumed"), [("12s", True), ("200ms", False)])
+def test_long_updelay_of_a_booted_lacp_bond_is_an_assumption(updelay, is_assumed):
+    bond = f"bond: {{mode: 802.3ad, on: [sw, sw], updelay: {updelay}}}"
+    network = one_switch().replace("n3: {on: sw, ", f"n3: {{{bond}")
+    plan = plan_of(network, STREAM, "deliver: s, result: all", "{at: 5s, crash: n3}, {at: 9s, boot: n3}")
+    assert any(item.code is AssumptionCode.HOST_BOND for item in plan.assumptions) is is_assumed

@@ -150,8 +150,7 @@ def _assumptions(
     Raises HarnessError.
     """
     found = list(relevant_assumptions(plan))
-    if plan.conditional_assumptions:
-        found += restore_paths(executor.answer(cacheable_assumptions, plan), plan)
+    found += restore_paths(executor.answer(cacheable_assumptions, plan), plan)
     sensitivity = Sensitivity()
     if limit and vendor_defaults(found):
         sensitivity = plan_sensitivity(variant, plan, limit, executor, when=when)

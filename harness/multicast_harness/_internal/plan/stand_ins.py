@@ -20,7 +20,7 @@ from .router_assumptions import loose_reverse_paths, path_mtu_assumptions, route
 from .socket_assumptions import raised_source_limits, shared_memberships
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.implementations import Made
-from .types.model import End, ExpectCluster, ExpectFound, ExpectReport, Plan
+from .types.model import ActionKind, End, ExpectCluster, ExpectFound, ExpectReport, Plan
 from .types.tools import PlanTool
 from .vendor_defaults import unverified_defaults
 from .vxlan_assumptions import default_vxlan_ports
@@ -43,6 +43,12 @@ _XOR_ARP = (
     "the ARP monitor of a balance-xor bond is assumed to remove only silent members, but a real one also "
     "removes a member to which the switch hashes no frames, and needs two intervals to use a link again"
 )
+_UPDELAY_AT_BOOT = (
+    "a booted node's LACP bond is assumed to wait for its updelay, but a newly created bond can skip it, "
+    "as it does in a lab that runs programs"
+)
+_NEGLIGIBLE_UPDELAY_S = 1.0
+"""The time by which the duration of an LACP negotiation varies anyway."""
 _ONE_SENDER = (
     "the model uses only the active member of this bond, but balance-tlb and balance-alb also use the "
     "other members for unicast"
@@ -72,6 +78,7 @@ def with_assumptions(
         *tag_assumptions(plan),
         *default_vxlan_ports(variant, plan),
         *_bonds(plan),
+        *_booted_bonds(plan),
         *neighbour_assumptions(plan),
         *unverified_defaults(variant, names, plan),
     )
@@ -149,6 +156,18 @@ def _at_key(variant: LoadedVariant, traffic: str, key: str, code: AssumptionCode
     where = variant.where(("traffic", traffic, key), key=True)
     text = f"{key}: {getattr(variant.scenario.traffic[traffic], key)}"
     return code.assumption(file=str(where.file), line=where.line, text=text, reason=reason)
+
+
+def _booted_bonds(plan: Plan) -> Iterator[Assumption]:
+    delayed = set()
+    for bond in plan.bonds:
+        if bond.options.runs_lacp and bond.options.updelay_s > _NEGLIGIBLE_UPDELAY_S:
+            delayed.add(bond.end.device)
+    for action in plan.actions:
+        if action.kind is ActionKind.BOOT and action.target in delayed:
+            yield AssumptionCode.HOST_BOND.assumption(
+                file=str(plan.file), line=action.line, reason=_UPDELAY_AT_BOOT
+            )
 
 
 def _bonds(plan: Plan) -> Iterator[Assumption]:

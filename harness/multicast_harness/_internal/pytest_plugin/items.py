@@ -20,6 +20,7 @@ from ..api.inspecting import inspector_for
 from ..engine.batch.alternatives import with_alternatives
 from ..engine.batch.cache import Cache
 from ..engine.batch.coordinator import Batch
+from ..engine.batch.repetitions import with_repetitions
 from ..engine.runner import backends
 from ..engine.runner.captures import parse_port, resolve_ports
 from ..engine.runner.outcome import Outcome
@@ -182,6 +183,8 @@ class ScenarioItem(pytest.Item):
         if given or strict:  # otherwise assumptions are only summarised, which does not justify the CPU time
             limit = alternatives_limit(given, strict=strict)
             outcome = self.outcome = with_alternatives(outcome, limit, Batch(cache=Cache()))
+        if strict:
+            outcome = self.outcome = with_repetitions(outcome, Batch(cache=Cache()))
         self.user_properties[:] = [  # drop the properties of an earlier attempt if the item is rerun
             *(entry for entry in self.user_properties if entry[0] not in _PROPERTIES),
             ("backend", outcome.backend),

@@ -17,6 +17,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.emit import data
 from multicast_harness._internal.emit.text import wrap_instructions
 from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.engine.batch.repetitions import repetition_assumptions
 from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output_folder
@@ -149,6 +150,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         began_s = time.monotonic()
         with predicting.campaign() as campaign:
             result = _search(variant, expect, within_s, platform or "", campaign, limit=limit)
+            if strict:
+                result = _with_repetitions(result, campaign)
         _print_result(result, other, time.monotonic() - began_s, output)
         if not no_lab and (proof := _verify(result, backend).proof) is not None:
             proof = replace(proof, assumptions=_displayed(proof.assumptions))
@@ -216,6 +219,12 @@ def _print_result(result: FixResult, other: str | None, took_s: float, output: _
 
 def _displayed(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
     return tuple(dict.fromkeys(map(without_temporary_path, assumptions)))
+
+
+def _with_repetitions(result: FixResult, executor: Batch) -> FixResult:
+    """Add the assumptions from repeated predictions of the best fix, or else of the unchanged network."""
+    plan = result.found.fixes[0].plan if result.found and result.found.fixes else result.plan
+    return replace(result, assumptions=(*result.assumptions, *repetition_assumptions(plan, executor)))
 
 
 def _search(

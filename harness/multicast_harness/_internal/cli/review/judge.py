@@ -55,7 +55,12 @@ def command(
     if other or scenario:
         plan = _other_expectations(plan, run, other or plan.variant, scenario)
     results = Results(wants_json=wants_json, quiet=False, strict=strict, all_assumptions=show_all)
-    results.add(evaluate_folder(plan, run).outcome)
+    outcome = evaluate_folder(plan, run).outcome
+    if strict:
+        from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  slow to import
+
+        outcome = with_repetitions(outcome)
+    results.add(outcome)
     return results.finish()
 
 

@@ -28,11 +28,17 @@ no_cache_option = click.option("--no-cache", is_flag=True, help="Do not read or 
 
 
 def alternatives_tester(given: int | None, *, strict: bool, no_cache: bool) -> Callable[[Outcome], Outcome]:
-    """Return a function that revises the assumptions of a run as ``--alternatives`` specifies."""
+    """Return a function that revises the assumptions of a run for ``--alternatives`` and ``--strict``."""
     from multicast_harness._internal.engine.batch.alternatives import with_alternatives  # noqa: PLC0415  slow to import
     from multicast_harness._internal.engine.batch.cache import Cache  # noqa: PLC0415
     from multicast_harness._internal.engine.batch.coordinator import Batch  # noqa: PLC0415
+    from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415
 
     batch = Batch(cache=None if no_cache else Cache())
     limit = alternatives_limit(given, strict=strict)
-    return lambda outcome: with_alternatives(outcome, limit, batch)
+
+    def revise(outcome: Outcome) -> Outcome:
+        revised = with_alternatives(outcome, limit, batch)
+        return with_repetitions(revised, batch) if strict else revised
+
+    return revise

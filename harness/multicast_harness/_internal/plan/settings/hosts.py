@@ -141,8 +141,7 @@ def _unfiltered_certainty(
         return LearningCertainty.NEVER
     if stream.source_specific and set(stream.senders) <= {host.name}:
         return LearningCertainty.NEVER  # the host is the only sender, so it joins no source
-    own = _port_of(switch, host) if behaviour.refused_groups else ""
-    if any(entry.includes(stream.group, own) for entry in behaviour.refused_groups):
+    if behaviour.refused_groups and refuses_group(switch, _port_of(switch, host), stream.group):
         return LearningCertainty.NEVER
     any_source = behaviour.any_source_in_ssm or not source_specific(stream.group)
     if not any_source and not stream.source_specific:
@@ -160,6 +159,13 @@ def _unfiltered_certainty(
         or may_use_unsupported_version(switch, host, stream.group)
     )
     return LearningCertainty.POSSIBLE if doubtful else LearningCertainty.CERTAIN
+
+
+def refuses_group(switch: PlanSwitch, port: str, group: Address) -> bool:
+    """Return whether a switch is configured to ignore the reports for a group that arrive on a port."""
+    if not switch.snoops(group):
+        return False
+    return any(entry.includes(group, port) for entry in switch.behaviour[Dialect.of(group)].refused_groups)
 
 
 def _port_of(switch: PlanSwitch, host: PlanHost) -> str:

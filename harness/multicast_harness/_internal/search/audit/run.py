@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.batch.coordinator import Batch, PlanFactory
-from multicast_harness._internal.engine.runner.cached_assumptions import restore_paths
+from multicast_harness._internal.engine.runner.cached_assumptions import planned_assumptions
 from multicast_harness._internal.errors import HarnessError, ScenarioError
 from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.conditional import without_folder
@@ -127,7 +127,7 @@ class _Audit:
 
     def _check_baseline(self) -> None:
         self._healthy = self._batch.answer(observe, self._baseline)
-        self._common += restore_paths(self._healthy.assumptions, self._baseline)
+        self._common += planned_assumptions(self._healthy.assumptions, self._baseline)
 
     def _unhealthy(self) -> tuple[str, ...]:
         if self._healthy is None:
@@ -241,7 +241,7 @@ class _Audit:
         )
         doubts = tuple(item for item in common if can_hide_failure(item, context))
         # An assumption about a generated step has no line in the user's files.
-        located = restore_paths(self._occasional, self._baseline)
+        located = planned_assumptions(self._occasional, self._baseline)
         generated = self._occasional.difference(map(without_folder, located))
         others = sorted({replace(item, file=str(GENERATED), line=0) for item in generated}, key=str)
         return AuditResult(

@@ -213,8 +213,9 @@ class RandomOutcomes:
         groups = {stream.group for stream in (*plan.streams, *all_reply_streams(plan))}
         for host in plan.hosts:
             groups.update(host.own_groups)
-        count = sum(Dialect.of(group) is domain.dialect for group in groups)
+        groups = {group for group in groups if Dialect.of(group) is domain.dialect}
         for name, config in self._configurations:
+            count = len(groups) + len({entry.group for entry in config.static_groups} - groups)
             is_exceeded = any(
                 0 < limit < count for limit in (config.most_groups, config.most_groups_per_port)
             )

@@ -26,6 +26,7 @@ from multicast_harness._internal.plan.settings.hosts import (
     longest_response_s,
     may_use_unsupported_version,
     queriers_at_start,
+    refuses_group,
 )
 from multicast_harness._internal.plan.types.live_ports import by_interface
 from multicast_harness._internal.plan.types.model import (
@@ -220,15 +221,34 @@ class InitialJoins:
             switch = self._plan.switch(name)
             if self._learning(switch, host, stream) is LearningCertainty.NEVER:
                 continue
+            if refuses_group(switch, port, stream.group):
+                continue
             if not self._devices.switch(name).knows(stream.group, port, sources):
                 return False
-            if switch.snoops(stream.group):
+            if switch.snoops(stream.group) or self._may_be_suppressed(host, stream):
                 continue
             for own in switch.ports:
                 if own.peer_kind is PeerKind.SWITCH and own.peer not in seen and self._is_joined(switch, own):
                     seen.add(own.peer)
                     waiting.append((own.peer, own.peer_port))
         return True
+
+    def _may_be_suppressed(self, host: PlanHost, stream: PlanStream) -> bool:
+        """Return whether a host may receive another member's report before it sends its first report.
+
+        Linux delays that report by a few ticks, whereas an emulated host sends it immediately.
+        """
+        if host.emulated or stream.number not in self._early_streams:
+            return False
+        switch, _ = self._plan.place_of(host)
+        return not self._plan.switch(switch).snoops(stream.group)
+
+    @cached_property
+    def _early_streams(self) -> set[int]:
+        """The numbers of the streams for which an emulated host may send a report that suppresses others."""
+        if not self._old_versions_asked():
+            return set()
+        return {stream.number for host, stream in self._joins if host.emulated}
 
     def _is_joined(self, switch: PlanSwitch, port: Port) -> bool:
         """Return whether a switch port is connected to another switch by a link that is active when the

@@ -1,0 +1,95 @@
+"""Repeat a prediction to find the passes that depend on random delays or on the order of simultaneous events.
+
+The rules in ``analysis.verdicts.races`` read the records of one run, so they miss a race that leaves no trace
+in that run. Repetitions find such races, but multiply the CPU time. Only strict mode therefore uses them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
+from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.plan.types.model import Cast, Plan
+from ..runner.backends import MODEL
+from ..runner.outcome import Outcome
+from ..runner.predict import Prediction, predict
+from ..runner.reseeding import MAX_SEEDS
+from .coordinator import Batch
+
+_FAST_CLOCK = 1 - 1e-6
+"""The factor for a stream's period that moves each datagram ahead of a simultaneous timer."""
+
+
+def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
+    """Return an outcome in which each predicted pass that a repetition reverses has an assumption.
+
+    The outcome of a lab is unchanged. Raises KeyboardInterrupt.
+    """
+    if outcome.backend != MODEL or outcome.other is not None or not _depends_on_snooping(outcome.plan):
+        return outcome
+    batch = batch or Batch()
+    verdicts = list(outcome.verdicts)
+    for condition, plan in _variations(outcome.plan):
+        if not any(map(_is_undoubted_pass, verdicts)):
+            break
+        try:
+            failures = batch.answer(_failures_of, plan)
+        except HarnessError:  # for example, this repetition reaches a limit of the model
+            failures = (True,) * len(verdicts)
+        for index, verdict in enumerate(verdicts):
+            if failures[index] and _is_undoubted_pass(verdict):
+                assumptions = (*verdict.assumptions, _assumption(verdict, condition))
+                verdicts[index] = replace(verdict, assumptions=assumptions)
+    return replace(outcome, verdicts=tuple(verdicts))
+
+
+def repetition_assumptions(plan: Plan, batch: Batch) -> tuple[Assumption, ...]:
+    """Predict a plan, and return the assumptions that its repetitions add. Raises KeyboardInterrupt."""
+    outcome = predict(plan).outcome
+    if outcome.interrupted:
+        raise KeyboardInterrupt
+    known = set(outcome.assumptions)
+    return tuple(item for item in with_repetitions(outcome, batch).assumptions if item not in known)
+
+
+def _depends_on_snooping(plan: Plan) -> bool:
+    streams = list(plan.streams)
+    for tool in plan.tools:
+        streams += tool.answers()
+    has_multicast = any(stream.cast is Cast.MULTICAST for stream in streams)
+    return has_multicast and any(config.snooping for _, config in snooping_configurations(plan))
+
+
+def _variations(plan: Plan) -> Iterator[tuple[str, Plan]]:
+    """Yield other possible runs of a plan, each with a clause that describes the difference."""
+    for seed in range(plan.seed + 1, plan.seed + 1 + MAX_SEEDS):
+        yield f"with the random delays of seed {seed}", replace(plan, seed=seed)
+    if not plan.streams:
+        return
+    reordered = tuple(replace(stream, receivers=stream.receivers[::-1]) for stream in plan.streams)
+    yield "if the receivers join in reverse order", replace(plan, streams=reordered)
+    early = tuple(replace(stream, period_s=stream.period_s * _FAST_CLOCK) for stream in plan.streams)
+    yield "if a datagram overtakes a simultaneous query or timeout", replace(plan, streams=early)
+
+
+def _is_undoubted_pass(verdict: Verdict) -> bool:
+    is_doubted = any(item.code is AssumptionCode.RANDOM_OUTCOME for item in verdict.assumptions)
+    return verdict.status is Status.PASSED and not is_doubted
+
+
+def _failures_of(prediction: Prediction) -> tuple[bool, ...]:
+    return tuple(verdict.status is Status.FAILED for verdict in prediction.outcome.verdicts)
+
+
+def _assumption(verdict: Verdict, condition: str) -> Assumption:
+    where = verdict.expectation.where
+    return AssumptionCode.RANDOM_OUTCOME.assumption(
+        file=str(where.file),
+        line=where.line,
+        reason=f"this expectation is not met {condition}, so a real network may not meet it either",
+        cause="repetition",
+    )
