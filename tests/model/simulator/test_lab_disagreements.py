@@ -12,6 +12,10 @@ from multicast_harness._internal.plan.build import build_all
 STREAM = "s: {group: 239.1.1.1, senders: n1, receivers: [n2, n3], rate: 10/s}"
 CLUSTER = "ring: {corosync: all, transport: udpu, token: 2s, messages: 1/s}"
 QUERIER = "querier: {query_interval: 20s, startup_interval: 20s, max_response: 4s}"
+NARROWING_ROUTER = (
+    "switches: {a: {profile: class-d}, b: {profile: class-d}}, nodes: {n1: {on: a}, n2: {on: b}}, "
+    "routers: {r1: {nics: {eth0: {on: a}, eth1: {on: b, mtu: 1300}}, routes: on}}"
+)
 
 
 def one_switch(switch="profile: class-d", third=""):
@@ -272,13 +276,16 @@ def test_first_rings_of_a_split_multicast_cluster_are_an_assumption(since, subje
     ],
 )
 def test_unicast_that_needs_path_mtu_discovery_is_an_assumption(size, expectation, routers):
-    network = (
-        "switches: {a: {profile: class-d}, b: {profile: class-d}}, nodes: {n1: {on: a}, n2: {on: b}}, "
-        "routers: {r1: {nics: {eth0: {on: a}, eth1: {on: b, mtu: 1300}}, routes: on}}"
-    )
     traffic = f"m: {{mesh: [n1, n2], group: 239.1.1.1, ttl: 4, size: {size}}}"
-    verdict = verdict_of(network, traffic, f"deliver: m, senders: n1, {expectation}")
+    verdict = verdict_of(NARROWING_ROUTER, traffic, f"deliver: m, senders: n1, {expectation}")
     assert parameters_of_pass(verdict, AssumptionCode.ROUTER_FORWARDING, "router") == routers
+
+
+@pytest.mark.parametrize(("size", "routers"), [(1253, ["r1"]), (1252, [])])
+def test_ipv6_multicast_that_needs_path_mtu_discovery_is_an_assumption(size, routers):
+    traffic = f"s: {{group: 'ff15::1', senders: n1, receivers: n2, ttl: 4, size: {size}}}"
+    plan = plan_of(NARROWING_ROUTER, traffic, "deliver: s, result: none")
+    assert parameters_of(plan, AssumptionCode.ROUTER_FORWARDING, "router") == routers
 
 
 @pytest.mark.parametrize(("until", "causes"), [("30.01s", ["response-time"]), ("29s", [])])
@@ -384,3 +391,21 @@ def test_long_updelay_of_a_booted_lacp_bond_is_an_assumption(updelay, is_assumed
     network = one_switch().replace("n3: {on: sw, ", f"n3: {{{bond}")
     plan = plan_of(network, STREAM, "deliver: s, result: all", "{at: 5s, crash: n3}, {at: 9s, boot: n3}")
     assert any(item.code is AssumptionCode.HOST_BOND for item in plan.assumptions) is is_assumed
+
+
+@pytest.mark.parametrize(("route", "is_assumed"), [("eth1", True), ("eth0", False)])
+def test_cluster_broadcast_that_reaches_another_interface_is_an_assumption(route, is_assumed):
+    nics = "nics: {eth0: {on: a}, eth1: {on: b}}"
+    network = (
+        "switches: {a: {profile: class-d}, b: {profile: class-d}}, "
+        f"nodes: {{n1: {{{nics}, default_route: {route}}}, n2: {{{nics}}}}}"
+    )
+    traffic = "ring: {corosync: [n1, n2], transport: udp, broadcast: on}"
+    plan = plan_of(network, traffic, "cluster: ring, at: 30s, ring: split")
+    assert any(item.code is AssumptionCode.CLUSTER_SETTING for item in plan.assumptions) is is_assumed
+
+
+def test_first_ring_that_is_abandoned_for_the_whole_run_is_a_race():
+    network = one_switch(third="firewall: {iptables: ['-A OUTPUT -p udp --sport 5404:5405 -j DROP']}")
+    verdict = verdict_of(network, CLUSTER, "cluster: ring, at: 20s, since: 5s, new_rings: 0")
+    assert parameters_of(verdict, AssumptionCode.BUILT_IN_PROGRAM, "subject") == ["unstable-ring"]

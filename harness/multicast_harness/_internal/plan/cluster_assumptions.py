@@ -23,6 +23,7 @@ from .resolve.names import Loc
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.implementations import Made
 from .types.model import ActionKind, Plan
+from .types.multicast_paths import find_domains
 from .types.outages import find_pauses
 from .types.partitions import Partition
 from .workloads.corosync import PlanCorosync
@@ -35,6 +36,10 @@ _DEFAULT_UDP = (
 _MULTICAST_LOST = (
     "corosync detects multicast loss after a number of token rotations, so the time of the split depends on "
     "the real cluster's message rate and on the speed of its hosts"
+)
+_OTHER_INTERFACE = (
+    "corosync receives broadcasts on every interface of a node, but the model delivers them only to the "
+    "interface of the ring"
 )
 _SHARED_SOCKET = (
     'the cluster "{other}" has the same group and port, and its messages are assumed to be discarded; '
@@ -147,6 +152,20 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
         lost = common.at_key("transport", _MULTICAST_LOST, AssumptionCode.LOSS_DETECTION)
         yield _when(AssumptionCondition.MULTICAST_LOST, lost, tool)
         yield from _shared_socket(common, tool, plan)
+    if tool.broadcast and _reaches_other_interface(tool, plan):
+        yield _unless_installed(common.at_key("broadcast", _OTHER_INTERFACE), tool)
+
+
+def _reaches_other_interface(tool: PlanCorosync, plan: Plan) -> bool:
+    """Return whether a cluster's broadcasts reach an interface of a node that its ring does not use."""
+    endpoints = set(tool.endpoints(tool.knet.links[0]))
+    reached: set[str] = set()
+    for domain in find_domains((plan.host(name).switch for name in endpoints), plan.links).values():
+        reached.update(domain)
+    for name in endpoints:
+        if any(host.name not in endpoints and host.switch in reached for host in plan.interfaces_of(name)):
+            return True
+    return False
 
 
 def _shared_socket(source: _Source, tool: PlanCorosync, plan: Plan) -> Iterator[_Found]:

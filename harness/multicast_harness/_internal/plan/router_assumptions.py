@@ -99,6 +99,7 @@ def loose_reverse_paths(variant: LoadedVariant, plan: Plan, names: Names) -> Ite
 def _routing_differences(plan: Plan, stream: PlanStream, switch: str, mtu: int) -> Iterator[Assumption]:
     """Yield the assumptions for the datagrams of the senders on a switch that have the given MTU."""
     is_fragmented = stream.group.version == 4 and stream.size + _IPV4_AND_UDP_HEADERS > mtu
+    largest = max(packet_sizes(stream.size, mtu, stream.group.version))
     for router, interfaces in find_ingress_interfaces(plan, switch, stream.group).items():
         reasons = []
         if len(interfaces) > 1:
@@ -106,8 +107,13 @@ def _routing_differences(plan: Plan, stream: PlanStream, switch: str, mtu: int) 
                 f"{stream.name} can reach {router} on {format_names(interfaces)}; Linux forwards a source "
                 "only from the first interface that receives it, but the model forwards it from each"
             )
-        exits = (route.goes_out for route in plan.routes if route.came_in in interfaces)
-        if is_fragmented and any(plan.host(name).mtu < mtu for name in exits):
+        exit_mtus = [plan.host(route.goes_out).mtu for route in plan.routes if route.came_in in interfaces]
+        if stream.group.version == 6 and any(exit_mtu < largest for exit_mtu in exit_mtus):
+            reasons.append(
+                f"Linux delivers {stream.name} in fragments if it discovers the smaller MTU behind {router}, "
+                "but the model and a kernel without multicast routing drop the datagrams"
+            )
+        if is_fragmented and any(exit_mtu < mtu for exit_mtu in exit_mtus):
             reasons.append(
                 f"Linux fragments the fragments of {stream.name} again for the smaller MTU behind {router}, "
                 "but the model and a kernel without multicast routing drop them"

@@ -148,11 +148,19 @@ class ClusterRaces:
 
     def _ends_while_merging(self, node: str, rings: list[tuple[Period, tuple[str, ...]]]) -> bool:
         """Return whether a node abandons its last ring at once, and the run ends before it forms another."""
-        if len(rings) < 2:
+        if not rings:
             return False
         (formed_s, _), _ = rings[-1]
-        losses = (event for event in self._events if isinstance(event, ClusterLost) and event.host == node)
-        return any(formed_s <= event.at_s < formed_s + self._margin_s for event in losses)
+        return any(formed_s <= at_s < formed_s + self._margin_s for at_s in self._losses_s[node])
+
+    @cached_property
+    def _losses_s(self) -> dict[str, list[float]]:
+        """The times at which each node abandoned a ring, in ascending order."""
+        times_s: dict[str, list[float]] = {node: [] for node in self._cluster.hosts}
+        for event in self._events:
+            if isinstance(event, ClusterLost):
+                times_s[event.host].append(event.at_s)
+        return times_s
 
     def _stalled_periods(self) -> Iterator[Period]:
         """Yield the lifetime of each ring that delivers no messages, unless another ring soon replaces it."""
@@ -245,7 +253,9 @@ class ClusterRaces:
     def _shifted_times_s(self, at_s: float) -> Iterator[float]:
         """Yield the times whose state corosync could have at ``at_s``. No event moves across a step."""
         earliest_s = max(at_s - self._delay_s(at_s, at_s), 0.0)
-        latest_s = min(at_s + self._margin_s, self._history.plan.duration_s - self._margin_s)
+        latest_s = min(
+            self._merge_end_s(at_s) + self._margin_s, self._history.plan.duration_s - self._margin_s
+        )
         for action in self._history.plan.actions:
             if action.at_s < at_s:
                 earliest_s = max(earliest_s, action.at_s)
@@ -255,6 +265,19 @@ class ClusterRaces:
             yield earliest_s
         if any(at_s < event.at_s <= latest_s for event in self._events):
             yield latest_s
+
+    def _merge_end_s(self, at_s: float) -> float:
+        """Return the end of the merge that is in progress at ``at_s``, or ``at_s`` if there is none.
+
+        The built-in node can need a second attempt for a merge that corosync completes at once.
+        """
+        end_s = at_s
+        for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
+            for ((previous_s, _), before), ((formed_s, _), members) in pairwise(rings):
+                is_merge = at_s < formed_s and not set(members) <= set(before)
+                if is_merge and _has_time(self._losses_s[node], previous_s, at_s):
+                    end_s = max(end_s, formed_s)
+        return end_s
 
     def _is_near_pause_bound(self, expectation: ExpectCluster, verdict: Verdict) -> bool:
         if expectation.longest_pause_s is None or verdict.longest_pause_s is None:
