@@ -116,7 +116,7 @@ def test_static_group_counts_towards_the_group_limit():
     assert random_causes(verdict_of(network, traffic, "deliver: s, result: all")) == ["join-order"]
 
 
-@pytest.mark.parametrize(("mtu", "status"), [(1400, Status.FAILED), (1500, Status.PASSED)])
+@pytest.mark.parametrize(("mtu", "status"), [(1482, Status.FAILED), (1483, Status.PASSED)])
 def test_small_port_mtu_stalls_a_cluster_with_small_messages(mtu, status):
     network = one_switch(third=f"port_mtu: {mtu}")
     assert verdict_of(network, CLUSTER, "cluster: ring, at: 20s, longest_pause: 10s").status is status

@@ -54,7 +54,7 @@ def with_largest_packets(
         net_mtu = cluster.net_mtu or STANDARD_MTU
         sent = min(net_mtu, largest)  # a node fragments packets that exceed its own MTU
         if sent > min(smallest, STANDARD_MTU):
-            size = min(max(payload_capacity(net_mtu, 4), _MIN_SIZE), _MAX_SIZE)
+            size = min(max(payload_capacity(net_mtu), _MIN_SIZE), _MAX_SIZE)
             draft = replace(draft, message_size=size)
         if smallest < sent and net_mtu - MULTICAST_HEADER <= smallest + _VLAN_TAG:
             reasons.append(

@@ -77,7 +77,7 @@ def _datagrams_per_second(cluster: PlanCorosync) -> float:
     """Estimate the datagrams that the nodes of a healthy cluster receive per second of scenario time."""
     nodes = len(cluster.hosts)
     pairs = nodes * (nodes - 1)
-    fragments = math.ceil(cluster.size / payload_capacity(cluster.net_mtu, cluster.version))
+    fragments = math.ceil(cluster.size / payload_capacity(cluster.net_mtu))
     hops = min(_MAX_TOKEN_HOPS, 3 * nodes / min(cluster.period_s, cluster.token_s / 5))
     pings = sum(2 * pairs / interval_s for interval_s in _ping_intervals(cluster))
     return pairs * fragments / cluster.period_s + hops + pings

@@ -11,7 +11,6 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address
 from typing import TYPE_CHECKING, ClassVar, Self
 
-from multicast_harness._internal.net.protocols.fragments import udp_payload
 from multicast_harness._internal.net.protocols.probes.cast import Cast
 from multicast_harness._internal.net.protocols.totem.config import TOKEN_COEFFICIENT_S, TOKEN_S, TotemConfig
 from multicast_harness._internal.net.protocols.totem.group import PORT, message_port
@@ -300,7 +299,7 @@ class PlanCorosync(CorosyncFields):
     @property
     def largest_payload(self) -> int:
         """The payload of a full packet. Kronosnet divides messages itself, so IP fragments none of them."""
-        return 0 if self.transport is Transport.KNET else udp_payload(self.net_mtu, self.version)
+        return 0 if self.transport is Transport.KNET else self.net_mtu - MULTICAST_HEADER
 
     def related_packets(
         self, stream: PlanStream, sender: str, receiver: str

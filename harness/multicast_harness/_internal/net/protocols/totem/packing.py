@@ -23,16 +23,16 @@ message continues from the previous packet.
 """
 _LENGTH = struct.Struct("<H")
 _HEADS = _HEAD.size + _LENGTH.size
-_IP_AND_UDP = {4: 28, 6: 48}
 
 
-def payload_capacity(net_mtu: int, version: int) -> int:
+def payload_capacity(net_mtu: int, version: int = 4) -> int:  # noqa: ARG001  a released argument
     """Return the number of message bytes that fit in one packet.
 
     Space is reserved for two Totem headers, because a message that is retransmitted in a new ring is wrapped
-    in a second header.
+    in a second header. Corosync 3.1 reserves no space for the IP and UDP headers, so the result is the same
+    for each IP ``version``.
     """
-    headers = _IP_AND_UDP[version] + 2 * MULTICAST_HEADER + _HEAD.size + _LENGTH.size
+    headers = 2 * MULTICAST_HEADER + _HEAD.size + _LENGTH.size
     return max(1, net_mtu - headers)
 
 

@@ -129,7 +129,7 @@ class ClusterNode:
         )
         self.config = config
         own = config.nodes.index(config.own) + 1
-        capacity = payload_capacity(config.net_mtu, config.own.version)
+        capacity = payload_capacity(config.net_mtu)
         first_packet = next(fragment(bytes(_DOWNLIST_BYTES), capacity))
         self._downlist = _DOWNLIST_PREFIX.ljust(len(first_packet), b"\0")
         """A stand-in for the largest packet of the list of departed nodes."""
