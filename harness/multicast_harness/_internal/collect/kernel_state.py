@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from .boot_scripts import collect_boot_scripts
 from .items import Ask, Command, Item, file_items, read_request, run_commands
 from .node import Node
 from .state import collect_sysctls
@@ -70,6 +71,7 @@ def _items(ask: Ask, node: Node) -> Iterator[Item]:
     scopes = ["all", "default", *map(glob.escape, interfaces)]
     patterns = [pattern.format(scope) for scope in scopes for pattern in _INTERFACE_SYSCTLS]
     yield collect_sysctls(ask, (*_SYSCTLS, *patterns))
+    yield collect_boot_scripts(ask)
 
 
 def _relevant_entries(text: str) -> str:

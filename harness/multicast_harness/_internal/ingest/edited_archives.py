@@ -12,6 +12,7 @@ from functools import cached_property
 
 from ..plan.types.devices import FirewallCommand
 from ..site.firewall import Table
+from ..site.startup_lines import is_sysctl_file
 from ..site.ufw_files import UFW_FILES, listing_after_reload
 from .bundles import InputFileError, Member
 from .bundles.service_files import all_files, firewalld_item, is_proxmox_file
@@ -47,6 +48,9 @@ def apply_edits(old: Site, new: Site) -> tuple[Site, Site]:
     live = [member for member in new.inputs.members if member.path in {LIVE_NETWORK, LIVE_FIREWALL}]
     if live:
         new = replace(_without(new, {member.name for member in live}), live_commands=tuple(live))
+    if added := [member for member in new.inputs.members if member.snapshot and is_sysctl_file(member.path)]:
+        new = _without(new, {member.name for member in added})
+        new = replace(new, inputs=replace(new.inputs, unparsed=(*new.inputs.unparsed, *added)))
     edits = _Edits(old, new)
     superseded = {member.name for member in edits.superseded_copies()}
     old, new = _without(old, superseded), _without(new, superseded)

@@ -16,7 +16,7 @@ from .configs.linux.file_splitting import split_host_files
 from .configs.read import Configuration
 from .file_parser import InputFile
 from .host_inputs import RunningState, network_files, recorded_network
-from .live_commands import LIVE_NETWORK
+from .live_commands import LIVE_NETWORK, parse_live_commands
 from .load import Site
 from .outputs.base.text import numbered_lines
 from .service_inputs import read_text
@@ -65,8 +65,11 @@ def _live_commands(site: Site, host: str) -> Iterator[HostFile]:
         if file.host == host and file.path == LIVE_NETWORK:
             members = [member for member in site.inputs.members if member.host == host]
             network = recorded_network(members, site.parser.output)
-            network.run(file.text().splitlines())
-            yield HostFile(path=file.path, name=file.name, text=file.text(), undo=tuple(network.undo))
+            commands = parse_live_commands(file.text().splitlines())
+            network.run(commands)
+            yield HostFile(
+                path=file.path, name=file.name, text=file.text(), commands=commands, undo=tuple(network.undo)
+            )
 
 
 def is_suse(site: Site) -> bool:

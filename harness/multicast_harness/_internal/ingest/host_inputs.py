@@ -21,7 +21,7 @@ from .bundles.content import from_bytes
 from .bundles.file_sets import join_network_files
 from .configs.linux.running_state import RUNNING_STATE, Listings, build_device, missing_part
 from .configs.read import Configuration
-from .live_commands import LIVE_NETWORK, LiveNetwork
+from .live_commands import LIVE_NETWORK, LiveNetwork, parse_live_commands
 from .outputs.base.parsed_output import ParsedOutput
 from .outputs.base.records import Record, records
 
@@ -34,7 +34,6 @@ CLUSTER_FILES = (
 """The cluster configuration paths in order of preference. Proxmox VE copies its files out of /etc/pve."""
 _RUNNING_STATE = "running state"
 _NETWORK_FILE = re.compile(r"/(?:network/|netplan/|system-connections/|network-scripts/)(?!ifcfg-lo$)")
-_NEIGHBOUR_TABLE = re.compile(r"ip(?: -\w+)* neigh(?: show)?")
 _STATE = re.compile(
     r"ip(?: -(?![6o])\w+)* (?:link|a(?:ddr(?:ess)?)?|rule|route)(?: show| list)?(?: table all)?"
     r"|bridge(?: -\w+)* vlan(?: show)?"
@@ -117,7 +116,7 @@ def select_members(
         for file in live_commands:
             if file.path == LIVE_NETWORK and file.snapshot is not None and file.snapshot.name == root:
                 network = LiveNetwork(state)
-                network.run(file.text().splitlines())
+                network.run(parse_live_commands(file.text().splitlines()))
                 state = network.state
         prefers_files = any(m.host in persistent for m in members)
         _add_interfaces(selection, root, members, state, prefers_files=prefers_files)
@@ -198,8 +197,6 @@ def _observed_state(
     """Parse the listings of a host's interfaces, routes and kernel settings, as the diagnosis does."""
     facts: list[Fact] = []
     for member in members:
-        if _NEIGHBOUR_TABLE.fullmatch(member.command):
-            facts += parse(member).facts
         is_sysctl = member.command.startswith("sysctl") or member.item == "commands/sysctl.txt"
         if is_sysctl or _STATE.fullmatch(member.command):
             reading = parse(member)

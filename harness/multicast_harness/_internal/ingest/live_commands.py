@@ -6,36 +6,77 @@ have the paths ``LIVE_NETWORK`` and ``LIVE_FIREWALL`` but are never installed on
 
 from __future__ import annotations
 
-import re
 import shlex
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
-from ipaddress import ip_interface, ip_network
-from itertools import pairwise
+from ipaddress import ip_interface
 
 from ..diagnosis.topics.hosts.host_state import HostState
 from ..facts import KernelSetting
-from ..facts.hosts import BridgeVlans, Interface, Neighbour, Route, RouteTable, RoutingRule
+from ..facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
 from ..site.firewall import RuleLine, parse_rule_lines
-from ..site.host_files import HostFile, deleted_neighbour_entries
+from ..site.hosts import BRIDGE_PORT
+from ..site.kernel_commands import (
+    KernelCommand,
+    Subject,
+    Verb,
+    parse_kernel_command,
+)
+from ..site.linux_commands import parse_command
 from ..site.openings import parse_insertion
+from ..site.startup_lines import StartupLine
 from .bundles import InputFileError
-from .configs.linux.added_entries import is_neighbour_hook
 
 LIVE_NETWORK, LIVE_FIREWALL = "/running-network.commands", "/running-firewall.commands"
-_WORD = r"[\w.:/-]+"
-_LINK = rf"ip link set (?:dev )?({_WORD})"
-_ADDRESS = rf"ip(?: -6)? address (add|del) ({_WORD}) (?:(?:brd|broadcast) [\d.+]+ )?dev ({_WORD})"
-_REJECTING = "blackhole|unreachable|prohibit"
-_DELETION = re.compile(rf"ip (?:rule del|route del (?:{_REJECTING})) ")
-_ROUTE = rf"ip route (add|prepend|replace|del) (?:(unicast|{_REJECTING}) )?({_WORD})((?: {_WORD})*)"
-_RULE = rf"ip rule del (?:priority|pref) (\d+)((?: {_WORD})*)"
-_NEIGHBOUR = rf"ip neigh(?:bour)? del(?:ete)? ({_WORD}) dev ({_WORD})"
-_VLAN = rf"bridge vlan add dev ({_WORD}) vid (\d+)(?:-(\d+))?( pvid untagged)?"
+_FLAGS = {"multicast": ("MULTICAST", "on"), "arp": ("NOARP", "off")}
+"""The flag of each option of an interface, and the value that sets it."""
+_ENTRIES = frozenset({Subject.NEIGHBOUR, Subject.QDISC, Subject.FILTER, Subject.FDB})
+
+
+def parse_live_commands(lines: Iterable[str]) -> tuple[KernelCommand, ...]:
+    """Parse commands for the running network. Raises InputFileError for one that a lab must not run."""
+    commands = []
+    for line in lines:
+        try:
+            commands.append(parse_kernel_command(parse_command(line).argv))
+        except ValueError as error:
+            raise unknown_effect(line) from error
+    return tuple(commands)
+
+
+def is_unmodelled(command: KernelCommand) -> bool:
+    """Return whether a live command corrects state that a lab takes directly from the archive."""
+    match command.subject:
+        case Subject.SYSCTL | Subject.RULE:
+            return command.verb in {Verb.ADD, Verb.DELETE}
+        case Subject.ROUTE:
+            return command.kind != "unicast" or command.table != "main"
+        case Subject.LINK:
+            is_flag = bool(command.settings) and command.settings.keys() <= _FLAGS.keys()
+            return is_flag or command.kind == BRIDGE_PORT
+        case Subject.FIREWALL:
+            is_ebtables = command.chain is not None and command.chain.tool == "ebtables"
+            return is_ebtables and command.verb is Verb.INSERT and command.target == "ACCEPT"
+        case _:
+            return command.subject in _ENTRIES and command.verb is Verb.DELETE
+
+
+def is_covered(hook: StartupLine | None, live_commands: Iterable[KernelCommand]) -> bool:
+    """Return whether a hook only changes the entries and settings that some live commands change."""
+    if hook is None or not hook.commands or not hook.is_complete:
+        return False
+    repairs = list(filter(is_unmodelled, live_commands))
+    for command in hook.commands:
+        concerned = [live for live in repairs if live.is_same_entry(command) or live.reverts(command)]
+        if not concerned or len(command.settings) > 1:
+            return False
+    return True
 
 
 class LiveNetwork:
-    """The network of a host while commands change it. ``undo`` holds the commands that revert them all."""
+    """The network of a host while commands change it. ``undo`` holds the commands that revert the
+    modelled changes.
+    """
 
     def __init__(self, recorded: HostState) -> None:
         self._recorded = recorded
@@ -43,38 +84,80 @@ class LiveNetwork:
         self._vlans = dict(recorded.vlans)
         self._tables = recorded.all(RouteTable)
         self._rules = recorded.all(RoutingRule)
+        self._sysctls = list(recorded.all(KernelSetting))
         self.undo: list[str] = []
 
     @property
     def state(self) -> HostState:
         """The current state, with the facts that the importer uses."""
         facts = (*self._links.values(), *self._vlans.values(), *self._tables, *self._rules)
-        return HostState(self._recorded.name, (*facts, *self._recorded.all(KernelSetting)))
+        return HostState(self._recorded.name, (*facts, *self._sysctls))
 
-    def run(self, commands: Iterable[str]) -> None:
+    def run(self, commands: Iterable[KernelCommand]) -> None:
         """Apply some commands. Raises InputFileError for a command whose effect is unknown."""
         for command in commands:
             try:
-                self.undo[:0] = self._apply(command)
+                undo = self._apply(command)
             except (KeyError, ValueError) as error:
-                raise _unknown_effect(command) from error
+                raise unknown_effect(command) from error
+            if not is_unmodelled(command):
+                self.undo[:0] = undo
 
-    def _apply(self, command: str) -> list[str]:
+    def _apply(self, command: KernelCommand) -> list[str]:
         """Apply one command, and return its undo commands, as each handler does."""
-        handlers: dict[str, Callable[..., list[str]]] = {
-            rf"{_LINK} mtu (\d+)": self._set_mtu,
-            rf"{_LINK} master ({_WORD})( up)?": self._set_master,
-            rf"{_LINK} (up|down)": self._set_state,
-            _ADDRESS: self._change_address,
-            _ROUTE: self._change_route,
-            _RULE: self._delete_rule,
-            _NEIGHBOUR: self._delete_neighbour,
-            _VLAN: self._add_vlans,
+        match command.subject, command.verb:
+            case Subject.LINK, Verb.ADD if command.settings:
+                undo: list[str] = []
+                for key, value in command.settings.items():
+                    undo += self._set_option(command, key, value)
+                return undo
+            case Subject.ADDRESS, Verb.ADD | Verb.DELETE:
+                return self._change_address(command.verb, command.target, command.interface)
+            case Subject.ROUTE, Verb.ADD | Verb.DELETE if command.network and command.network.version == 4:
+                return self._change_route(command)
+            case Subject.VLAN, Verb.ADD if ("pvid" in command.argv) == ("untagged" in command.argv):
+                first, _, last = command.target.partition("-")
+                return self._add_vlans(command.interface, first, last, untagging="pvid" in command.argv)
+            case Subject.RULE, Verb.DELETE:
+                (rule,) = (rule for rule in self._rules if rule.priority == int(command.options["priority"]))
+                self._rules.remove(rule)
+            case Subject.RULE, Verb.ADD:
+                priority, prefix = int(command.options["priority"]), str(command.network)
+                self._rules.append(
+                    RoutingRule(priority=priority, action="lookup", table=command.table, destination=prefix)
+                )
+            case Subject.SYSCTL, Verb.ADD:
+                self._set_sysctl(command)
+            case _ if not is_unmodelled(command):
+                raise unknown_effect(command)
+        return []
+
+    def _set_sysctl(self, command: KernelCommand) -> None:
+        *_, scope, name = command.target.split("/")
+        for index, setting in enumerate(self._sysctls):
+            if setting.name == name and setting.interface in {"", scope}:
+                self._sysctls[index] = replace(setting, value=int(command.settings[command.target]))
+
+    def _set_option(self, command: KernelCommand, key: str, value: str) -> list[str]:
+        name, link = command.interface, self._links[command.interface]
+        if command.kind == "bridge" and key.startswith("mcast_"):
+            self._links[name] = replace(link, options={**link.options, key: value})
+            return [f"ip link set dev {name} type bridge {key} {link.options[key]}"]
+        if command.kind == BRIDGE_PORT:
+            listed = "forwarding" if (key, value) == ("state", "3") else value
+            self._links[name] = replace(link, port_options={**link.port_options, key: listed})
+            return []
+        if key in _FLAGS and is_unmodelled(command):
+            flag, enabling = _FLAGS[key]
+            flags = tuple(other for other in link.flags if other != flag)
+            self._links[name] = replace(link, flags=(*flags, flag) if value == enabling else flags)
+            return []
+        handlers: dict[str, Callable[[str, str], list[str]]] = {
+            "mtu": self._set_mtu,
+            "master": self._set_master,
+            "admin": self._set_state,
         }
-        for pattern, handler in handlers.items():
-            if match := re.fullmatch(pattern, command):
-                return handler(*match.groups(default=""))
-        raise _unknown_effect(command)
+        return handlers[key](name, value)
 
     def _set_mtu(self, name: str, mtu: str) -> list[str]:
         link = self._links[name]
@@ -83,14 +166,14 @@ class LiveNetwork:
             self._links[changed.name] = replace(changed, mtu=int(mtu))
         return [f"ip link set dev {name} mtu {link.mtu}"]
 
-    def _set_master(self, name: str, master_name: str, enabling: str) -> list[str]:
+    def _set_master(self, name: str, master_name: str) -> list[str]:
         link, master = self._links[name], self._links[master_name]
         self._links[name] = replace(link, master=master_name)
         if master.vlan_filtering:  # A new port has only the default VLAN.
             self._vlans[name] = BridgeVlans(interface=name, vlans=())
-            self._add_vlans(name, master.options.get("vlan_default_pvid", "1"), "", "pvid")
+            self._add_vlans(name, master.options.get("vlan_default_pvid", "1"), "", untagging=True)
         undo = [f"ip link set dev {name} " + (f"master {link.master}" if link.master else "nomaster")]
-        if enabling or link.is_working:
+        if link.is_working:
             undo += self._set_state(name, "up")
         return undo
 
@@ -118,10 +201,10 @@ class LiveNetwork:
             if is_above and upper.is_enabled and not upper.is_working:
                 self._restore_carriers(upper)
 
-    def _change_address(self, verb: str, address: str, name: str) -> list[str]:
+    def _change_address(self, verb: Verb, address: str, name: str) -> list[str]:
         link = self._links[name]
         addresses = list(link.addresses or ())
-        if verb == "add":
+        if verb is Verb.ADD:
             addresses.append(address)
             self._add_subnet(address, name)
         else:
@@ -130,23 +213,22 @@ class LiveNetwork:
             if all(ip_interface(other).network != subnet for other in addresses):
                 self._remove_routes(Route(destination=str(subnet), interfaces=(name,)))
         self._links[name] = replace(link, addresses=tuple(addresses))
-        return [f"ip address {'del' if verb == 'add' else 'add'} {address} dev {name}"]
+        return [f"ip address {'del' if verb is Verb.ADD else 'add'} {address} dev {name}"]
 
-    def _change_route(self, verb: str, kind: str, target: str, rest: str) -> list[str]:
-        options = dict(pairwise(rest.split()))
+    def _change_route(self, command: KernelCommand) -> list[str]:
         route = Route(
-            destination=str(ip_network("0.0.0.0/0" if target == "default" else target)),
-            kind=kind or "unicast",
-            interfaces=(options["dev"],) if "dev" in options else (),
-            gateway=options.get("via", ""),
-            table=options.get("table", "main"),
-            metric=int(options.get("metric", 0)),
+            destination=str(command.network),
+            kind=command.kind,
+            interfaces=(command.interface,) if command.interface else (),
+            gateway=command.options.get("via", ""),
+            table=command.table,
+            metric=int(command.options.get("metric", 0)),
         )
-        if verb != "del":
+        if command.verb is Verb.ADD:
             self._add_route(route)
         elif not self._remove_routes(route):
-            raise KeyError(target)
-        return [f"ip route {'add' if verb == 'del' else 'del'} {route.kind} {target}{rest}"]
+            raise KeyError(command.target)
+        return [shlex.join(("ip", "route", "del" if command.verb is Verb.ADD else "add", *command.arguments))]
 
     def _add_subnet(self, address: str, name: str) -> None:
         self._add_route(Route(destination=str(ip_interface(address).network), interfaces=(name,)))
@@ -163,20 +245,7 @@ class LiveNetwork:
             self._tables.append(replace(table, routes=routes))
         return self._tables != before
 
-    def _delete_rule(self, priority: str, rest: str) -> list[str]:
-        (rule,) = (rule for rule in self._rules if rule.priority == int(priority))
-        self._rules.remove(rule)
-        return [f"ip rule add priority {priority}{rest}"]
-
-    def _delete_neighbour(self, address: str, name: str) -> list[str]:
-        for entry in self._recorded.all(Neighbour):
-            state = entry.state.lower()
-            is_static = state in {"permanent", "noarp"} and re.fullmatch(_WORD, entry.mac)
-            if is_static and (entry.address, entry.interface) == (address, name):
-                return [f"ip neighbour replace {address} dev {name} lladdr {entry.mac} nud {state}"]
-        raise KeyError(address)
-
-    def _add_vlans(self, name: str, first: str, last: str, untagging: str) -> list[str]:
+    def _add_vlans(self, name: str, first: str, last: str, *, untagging: bool) -> list[str]:
         port, added = self._vlans[name], (int(first), int(last or first))
         changed = replace(port, vlans=tuple(sorted({*port.vlans, added})))
         if untagging:
@@ -188,24 +257,6 @@ class LiveNetwork:
         return undo
 
 
-def routing_deletions(files: Iterable[HostFile]) -> Iterator[str]:
-    """Yield the live commands that delete a rule or a rejecting route, which a parsed host lacks."""
-    for file in files:
-        if file.path == LIVE_NETWORK:
-            yield from filter(_DELETION.match, file.settings)
-
-
-def deleted_neighbour(command: str) -> str:
-    """Return the address whose neighbour entry a command deletes, or an empty string for another command."""
-    match = re.fullmatch(_NEIGHBOUR, command)
-    return match[1] if match else ""
-
-
-def reverts_hook(files: Iterable[HostFile], line: str) -> bool:
-    """Return whether a live command deletes the neighbour entry that a hook adds."""
-    return any(is_neighbour_hook(line, address) for address, *_ in deleted_neighbour_entries(files))
-
-
 def _is_selected(route: Route, selector: Route) -> bool:
     if (route.destination, route.kind, route.table) != (selector.destination, selector.kind, selector.table):
         return False
@@ -213,7 +264,8 @@ def _is_selected(route: Route, selector: Route) -> bool:
     return has_next_hop and selector.metric in {0, route.metric}
 
 
-def _unknown_effect(command: str) -> InputFileError:
+def unknown_effect(command: KernelCommand | str) -> InputFileError:
+    """Return the error for a live command that cannot be applied to the recorded state."""
     return InputFileError(f"the effect of `{command}` on the recorded state is unknown")
 
 
@@ -225,9 +277,9 @@ def with_inserted_rule(text: str, command: str) -> str | None:
     try:
         insertion = parse_insertion(shlex.split(command))
     except (IndexError, TypeError, ValueError) as error:
-        raise _unknown_effect(command) from error
+        raise unknown_effect(command) from error
     if insertion is None:
-        raise _unknown_effect(command)
+        raise unknown_effect(command)
     address, added = insertion
     tool, family, table, chain = address
     lines = text.split("\n")

@@ -18,6 +18,7 @@ _STATEMENT = re.compile(r"^(?:.*\\\r?\n)*+.*", re.MULTILINE)
 """Matches a line together with its continuation lines."""
 _ADDRESS = r"(?:\d+(?:\.\d+){3}|[\da-fA-F]*:[\da-fA-F:.]+(?:%\w+)?)(?:/\d+)?"
 _HOSTS_ENTRY = re.compile(rf"\s*(?:{_ADDRESS}(?:[ \t]+[\w.-]+)*+)?")
+_SYSCTL_ENTRY = re.compile(r"\s*(?:-?net[./][\w./*-]+(?<!_key)(?<!_secret)[ \t]*=[\d \t,-]+(?![^#;\r]))?")
 _FIREWALL_ENTRY = re.compile(
     rf"\s*(?:\[[\w -]+\]|\w+:[ \t]*[\w=,/.-]+|\|?(?:IN|OUT|FORWARD|GROUP) [^#\n]*"
     rf"|(?:[\w-]+[ \t]+|! ?)?{_ADDRESS}|!?(?:dc|guest|sdn)/[\w-]+)?"
@@ -108,6 +109,11 @@ def hide_program_arguments(line: str) -> str:
 def _redact_hosts(text: str) -> str:
     """Keep only the addresses and names in /etc/hosts."""
     return _keep(_HOSTS_ENTRY, text)
+
+
+def _redact_sysctl_file(text: str) -> str:
+    """Keep only the numeric network settings in a sysctl file."""
+    return _keep(_SYSCTL_ENTRY, text)
 
 
 def _redact_firewall_file(text: str) -> str:
@@ -220,6 +226,8 @@ FILE_FORMATS: dict[str, Callable[[str], str]] = {
     "/etc/network/interfaces.d/*": _redact_interfaces,
     "/etc/keepalived/keepalived.conf": _redact_keepalived,
     "/etc/keepalived/conf.d/*.conf": _redact_keepalived,
+    "/etc/sysctl.conf": _redact_sysctl_file,
+    "/etc/sysctl.d/*.conf": _redact_sysctl_file,
     "/etc/hosts": _redact_hosts,
     "/etc/ceph/ceph.conf": _redact_ceph,
     **dict.fromkeys(_RULE_FILES, _redact_rule_file),

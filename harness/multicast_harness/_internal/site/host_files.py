@@ -9,6 +9,8 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NamedTuple
 
 from .firewall import Table
+from .kernel_commands import KernelCommand
+from .startup_lines import StartupLine, boot_order, parse_startup_file
 
 HOSTS_FILE = "/etc/hosts"
 
@@ -55,8 +57,10 @@ class HostFile:
     """The first interface that a network file configures."""
     tables: tuple[Table, ...] = field(default=(), repr=False)
     """The tables in a file of firewall rules."""
+    commands: tuple[KernelCommand, ...] = ()
+    """The content of a file of commands for the running network."""
     undo: tuple[str, ...] = ()
-    """The commands that revert a file of commands for the running network."""
+    """The commands that revert its changes to the interfaces, the addresses and the ordinary routes."""
 
     @cached_property
     def settings(self) -> tuple[str, ...]:
@@ -77,9 +81,17 @@ def files_differ(old: Sequence[HostFile], new: Sequence[HostFile]) -> bool:
     return before != after
 
 
-def deleted_neighbour_entries(files: Iterable[HostFile]) -> Iterator[tuple[str, ...]]:
-    """Yield the recorded entries that live commands delete. Each begins with ``ADDRESS dev INTERFACE``."""
-    for file in files:
-        for command in file.undo:
-            if command.startswith("ip neighbour replace "):
-                yield tuple(command.split()[3:])
+class StartupCommand(NamedTuple):
+    """A command that a host runs at boot, with its origin."""
+
+    file: HostFile
+    line: StartupLine
+    command: KernelCommand
+
+
+def startup_commands(files: Iterable[HostFile]) -> Iterator[StartupCommand]:
+    """Yield the assignments of a host's sysctl files, and then the commands of its hooks."""
+    for file in sorted(files, key=lambda file: boot_order(file.path)):
+        for line in parse_startup_file(file.path, file.text):
+            if not line.is_teardown:
+                yield from (StartupCommand(file, line, command) for command in line.commands)

@@ -3,22 +3,29 @@
 import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.changes.planned.apply import apply_change
+from multicast_harness._internal.changes.planned.folder import planned_site
 from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
 from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
 from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
 
-from support.sites.collected_sites import INTERFACES, interfaces_file, write_site
+from support.sites.collected_sites import INTERFACES, interfaces_file, write_fix, write_site
 
 FILE = "auto eno1\niface eno1 inet static\n address 10.0.0.3/24\n"
 RULES = "*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n"
 ACCEPT = "iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT"
 DROP = "iptables -I INPUT -i eno1 -p udp -m pkttype --pkt-type multicast -j DROP"
 ENTRY = "10.0.0.1 dev eno1 lladdr 02:00:00:00:09:09"
+KEY = "net.ipv4.conf.eno1.arp_ignore"
+RESET = f"sysctl -w {KEY}=0"
+NFT = "nft add table inet t; nft add chain inet t c '{ type filter hook input priority 0; }'"
+NFT_DROP, NFT_INSERT = "nft add rule inet t c udp dport 5405 drop", "nft insert rule inet t c"
 DELETE = "ip neighbour delete 10.0.0.1 dev eno1"
 
 
-def plan(folder, hook, command):
+def plan(folder, hook, command, files=None):
     texts = {
+        **(files or {}),
         INTERFACES: f"{FILE} post-up {hook}\n",
         "/etc/iptables/rules.v4": RULES,
         "iptables-save -c": RULES,
@@ -39,7 +46,7 @@ def changed_lines(change, path=INTERFACES):
     return lines
 
 
-@pytest.mark.parametrize("hook", [DROP, f"/sbin/{DROP} || true"])
+@pytest.mark.parametrize("hook", [DROP, f"/sbin/{DROP} || true", DROP.replace("eno1", "$IFACE")])
 def test_hook_that_drops_only_the_accepted_packets_is_removed(tmp_path, hook):
     assert changed_lines(plan(tmp_path, hook, ACCEPT)) == [f"- post-up {hook}"]
 
@@ -48,7 +55,7 @@ def test_hook_that_drops_only_the_accepted_packets_is_removed(tmp_path, hook):
     "hook",
     [
         "iptables -I INPUT -p udp -j DROP",
-        DROP.replace("eno1", "$IFACE"),
+        DROP.replace("eno1", "$CARD"),
         f"sleep 1; {DROP}",
         f"{DROP}\n pre-down {DROP.replace('-I', '-D')}",
     ],
@@ -79,6 +86,40 @@ def test_neighbour_entry_is_deleted_together_with_its_hook(tmp_path, name):
     assert changed_lines(change, LIVE_NETWORK) == [f"+{DELETE}"]
 
 
+@pytest.mark.parametrize(
+    ("hook", "command"),
+    [
+        ("tc qdisc replace dev $IFACE root netem loss 40%", "tc qdisc del dev eno1 root"),
+        ("sysctl -qw net.ipv4.conf.eno1.arp_ignore=8", RESET),
+        ("echo 8 > /proc/sys/net/ipv4/conf/$IFACE/arp_ignore", RESET),
+        ("arp -s 10.0.0.1 02:00:00:00:09:09", DELETE),
+    ],
+)
+def test_live_command_removes_only_the_hook_that_it_reverts(tmp_path, hook, command):
+    other = "tc qdisc add dev eno2 root sfq; sysctl -w net.ipv4.conf.eno2.arp_ignore=8"
+    change = plan(tmp_path, f"{hook}\n post-up {other}", command)
+    assert changed_lines(change) == [f"- post-up {hook}"]
+    assert changed_lines(change, LIVE_NETWORK) == [f"+{command}"]
+
+
+def test_only_the_last_assignment_of_a_sysctl_is_corrected(tmp_path):
+    first, last = "/etc/sysctl.d/10-a.conf", "/etc/sysctl.conf"
+    change = plan(tmp_path, "true", RESET, {first: f"{KEY} = 1\n", last: f"{KEY} = 8\n"})
+    assert changed_lines(change, first) == []
+    assert changed_lines(change, last) == [f"-{KEY} = 8", f"+{KEY} = 0"]
+
+
+def test_sysctl_that_no_file_assigns_gets_a_file(tmp_path):
+    assert changed_lines(plan(tmp_path, "true", RESET), "/etc/sysctl.d/99-zz-cluster.conf") == [f"+{KEY}=0"]
+
+
+def test_ebtables_exception_is_repeated_after_the_dropping_hook(tmp_path):
+    accept = "ebtables -I INPUT -p IPv4 --ip-proto udp -j ACCEPT"
+    assert changed_lines(plan(tmp_path, "ebtables -I INPUT -j DROP", accept)) == [
+        f"+ post-up {accept} || true"
+    ]
+
+
 def test_neighbour_hook_with_another_command_needs_a_manual_edit(tmp_path):
     assert plan(tmp_path, f"ip neigh add {ENTRY}; ip link set eno1 mtu 9000", DELETE).obstacles
 
@@ -87,14 +128,21 @@ def test_neighbour_hook_with_another_command_needs_a_manual_edit(tmp_path):
 @pytest.mark.parametrize(
     ("rules", "is_doubted"),
     [
-        (["-p udp -j DROP"], True),
-        (["-p udp -j DROP", "-p udp --dport 53 -j ACCEPT"], True),
-        (["-p udp -j DROP", "-p udp -j ACCEPT"], False),
-        (["-p udp --dport 53 -j DROP"], False),
+        (["iptables -I INPUT -p udp -j DROP"], True),
+        (["iptables -I INPUT -p udp -j DROP", "iptables -I INPUT -p udp --dport 53 -j ACCEPT"], True),
+        (["iptables -I INPUT -p udp -j DROP", "iptables -I INPUT -p udp -j ACCEPT"], False),
+        (["iptables -I INPUT -p udp --dport 53 -j DROP"], False),
+        (["iptables -t raw -A PREROUTING -p udp -j DROP"], True),
+        (["iptables -t mangle -A PREROUTING -p udp -j DROP", "iptables -I INPUT -j ACCEPT"], True),
+        (["iptables -N own", "iptables -A own -j DROP", "iptables -I INPUT -j own"], True),
+        (["iptables -N own", "iptables -A own -j DROP"], False),
+        (["iptables -I FORWARD -p udp -j DROP"], False),
+        ([NFT, NFT_DROP, f"{NFT_INSERT} tcp dport 22 accept"], True),
+        ([NFT, NFT_DROP, f"{NFT_INSERT} udp dport 5405 accept"], False),
     ],
 )
 def test_opened_firewall_is_unverified_if_a_hook_would_close_it_again(tmp_path, rules, is_doubted):
-    hooks = "".join(f" post-up iptables -I INPUT {rule}\n" for rule in rules)
+    hooks = "".join(f" post-up {rule}\n" for rule in rules)
     closed = RULES.replace("COMMIT", "-A INPUT -p udp -j DROP\nCOMMIT")
     for name, saved in (("old", closed), ("new", RULES)):
         texts = {
@@ -121,3 +169,66 @@ def test_script_is_a_doubt_only_if_no_file_contains_the_dropping_rule(tmp_path, 
         write_site(tmp_path / name, [(1, 2), (3,)], {3: texts})
     result = mcast.check_change(tmp_path / "old", tmp_path / "new")
     assert any(entry.file.endswith(INTERFACES) for entry in result.unverified) is not is_saved
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("hook", "summary", "is_doubted"),
+    [
+        ("tc qdisc add dev $IFACE root netem loss 50%", "", True),
+        ("tc qdisc add dev eth0 root sfq", "", False),
+        ("/usr/local/sbin/tune", "", True),
+        ("/usr/local/sbin/tune", f"{INTERFACES} 8: qdisc", True),
+        ("/usr/local/sbin/tune", f"{INTERFACES} 8: unknown", True),
+        ("/usr/local/sbin/tune", f"{INTERFACES} 8: route", False),
+        ("true", "/etc/rc.local 0: qdisc", True),
+    ],
+)
+def test_deleted_qdisc_is_doubted_if_a_boot_may_recreate_it(tmp_path, hook, summary, is_doubted):
+    old = write_site(tmp_path / "old", overrides={3: {INTERFACES: f"{interfaces_file(3)} post-up {hook}\n"}})
+    (old / "n3/state").mkdir()
+    (old / "n3/state/boot-scripts.txt").write_text(summary)
+    new = write_fix(tmp_path / "new", {f"n3{LIVE_NETWORK}": "tc qdisc del dev eth1 root\n"})
+    files = [entry.file for entry in mcast.check_change(old, new).unverified]
+    assert any(file.endswith(LIVE_NETWORK) for file in files)
+    assert any(file.endswith((INTERFACES, "boot-scripts.txt")) for file in files) is is_doubted
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("listing", "text", "command", "undo"),
+    [
+        (
+            "ip neigh show",
+            ENTRY.replace("eno1", "eth1") + " PERMANENT",
+            DELETE.replace("eno1", "eth1"),
+            "nud permanent",
+        ),
+        (
+            "tc -s qdisc show",
+            "qdisc netem 1: dev eth1 root loss 50%",
+            "tc qdisc del dev eth1 root",
+            "netem loss 50%",
+        ),
+        ("sysctl -a", "net.ipv4.conf.eth1.arp_ignore = 8", RESET.replace("eno1", "eth1"), "arp_ignore=8"),
+        (
+            "ip rule",
+            "100:\tfrom all prohibit",
+            "ip rule del priority 100 prohibit",
+            "ip rule add priority 100",
+        ),
+        (
+            "ip route show table all",
+            "blackhole 10.0.0.1",
+            "ip route del blackhole 10.0.0.1/32",
+            "ip route add blackhole 10.0.0.1/32",
+        ),
+    ],
+)
+def test_runbook_takes_the_undo_command_from_the_archive(tmp_path, listing, text, command, undo):
+    site = load_site([str(write_site(tmp_path, [(1, 2), (3,)], {3: {listing: f"{text}\n"}}))])
+    change = apply_change(SiteChange(edits=(HostCommands(device="n3", commands=(command,)),)), site)
+    (step,) = predict_instructions(site, planned_site(change, site), lambda _: None).steps
+    assert not step.obstacles
+    assert any(command in block.lines for block in step.commands)
+    assert any(undo in "\n".join(block.lines) for block in step.undo)

@@ -53,12 +53,12 @@ def fixed_host(site, command):
         (
             {"texts": {"ip route show table all": f"{ROUTES}blackhole 10.0.0.1\n"}},
             "ip route del blackhole 10.0.0.1/32",
-            "ip route add blackhole 10.0.0.1/32",
+            None,
         ),
         (
             {"texts": {"ip rule": f"{RULES}100:\tfrom all prohibit\n"}},
             "ip rule del priority 100 prohibit",
-            "ip rule add priority 100 prohibit",
+            None,
         ),
     ],
 )
@@ -66,7 +66,7 @@ def test_commands_restore_the_healthy_state(tmp_path, fault, command, undo):
     (healthy,) = load(tmp_path / "healthy").hosts
     host, file = fixed_host(load(tmp_path / "faulty", **fault), command)
     assert host.ledger.lines == healthy.ledger.lines
-    assert file.undo[-1] == undo
+    assert file.undo[-1:] == ((undo,) if undo else ())  # A runbook takes the others from the archive.
 
 
 def test_port_returns_to_its_bridge_with_its_vlans(tmp_path):
@@ -88,7 +88,6 @@ def test_guest_port_does_not_replace_a_detached_card(tmp_path):
     ("text", "command"),
     [
         (FILE.removeprefix("auto br0\n") + "auto eno2\niface eno2 inet manual\n", "ip link set br0 up"),
-        (f"{FILE} post-up ip route add blackhole 10.0.0.1\n", "ip route del blackhole 10.0.0.1/32"),
         (FILE, "ip link set eno1 mtu 9000"),
     ],
 )
@@ -99,3 +98,12 @@ def test_command_that_a_reboot_would_revert_is_not_a_fix_by_itself(tmp_path, tex
     assert LIVE_NETWORK not in [
         edit.path for edit in plan(site, command).edits if isinstance(edit, FilePatch)
     ]
+
+
+def test_rejecting_route_is_deleted_together_with_its_hook(tmp_path):
+    texts = {
+        INTERFACES: f"{FILE} post-up ip route add blackhole 10.0.0.1\n",
+        "ip route show table all": f"{ROUTES}blackhole 10.0.0.1\n",
+    }
+    change = plan(load(tmp_path, texts=texts), "ip route del blackhole 10.0.0.1/32")
+    assert {edit.path for edit in change.edits if isinstance(edit, FilePatch)} == {INTERFACES, LIVE_NETWORK}

@@ -4,14 +4,16 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.ingest.configs.linux.commands import is_strict_arp_hook
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
-from multicast_harness._internal.ingest.site_network.hosts import RecordedState
+from multicast_harness._internal.changes.needs.ignored_lines import is_strict_arp
+from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
+from multicast_harness._internal.ingest.site_network.hosts import RecordedFault, RecordedState
 from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
 from multicast_harness._internal.rollouts.rehearsal.host_coverage import applied_changes
 from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
 from multicast_harness._internal.rollouts.rehearsal.links import reconcile
 from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.site.linux_commands import parse_command
+from multicast_harness._internal.site.startup_lines import parse_startup_file
 
 from support.sites.rehearsed_hosts import parse_host
 
@@ -46,14 +48,16 @@ def test_removed_route_hook_is_applied_unless_it_has_another_command(rest, is_ap
 
 @pytest.mark.parametrize("value", ["1", "2", "8", "1; tune"])
 def test_only_the_first_level_of_arp_ignore_counts_as_strict_arp(value):
-    assert is_strict_arp_hook(f" post-up sysctl -qw net.ipv4.conf.eno1.arp_ignore={value}") is (value == "1")
+    (hook,) = parse_startup_file("", f" post-up sysctl -qw net.ipv4.conf.eno1.arp_ignore={value}")
+    assert is_strict_arp(hook.only_command) is (value == "1")
 
 
 def test_replica_has_a_neighbour_entry_until_the_fix_deletes_it():
     entry = "10.0.0.1 dev eno1 lladdr 02:00:00:00:09:09 nud permanent"
     addition = f"ip neighbour replace {entry}"
-    recorded = RecordedState(stale_neighbours=(tuple(entry.split()),))
-    live = HostFile(path=LIVE_NETWORK, name="", text="ip neigh del 10.0.0.1 dev eno1", undo=(addition,))
+    commands = parse_live_commands(["ip neigh del 10.0.0.1 dev eno1"])
+    recorded = RecordedState(faults=(RecordedFault(repair=commands[0], undo=(parse_command(addition),)),))
+    live = HostFile(path=LIVE_NETWORK, name="", text="", commands=commands)
     before, after = (
         replace(host(addition), recorded=recorded),
         replace(host(), recorded=recorded, files=(live,)),

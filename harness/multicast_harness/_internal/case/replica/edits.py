@@ -14,7 +14,6 @@ from multicast_harness._internal.replica.kernel_state.model import (
     DeviceChange,
     LineEdit,
     SettingOwner,
-    StateClass,
     Suspect,
 )
 from multicast_harness._internal.site.changes import FilePatch, HostCommands, ManualEdit, SiteEdit
@@ -23,7 +22,13 @@ from .fix_steps import remedy
 
 _FRONT_ENDS = frozenset({SettingOwner.FIREWALLD, SettingOwner.PROXMOX})
 _PATCHED = frozenset(
-    {SettingOwner.RULE_FILE, SettingOwner.UFW, SettingOwner.NETWORK_FILE, SettingOwner.UNKNOWN}
+    {
+        SettingOwner.RULE_FILE,
+        SettingOwner.UFW,
+        SettingOwner.NETWORK_FILE,
+        SettingOwner.SYSCTL_FILE,
+        SettingOwner.UNKNOWN,
+    }
 )
 """The owners whose files follow from the temporary commands. The search for an unknown owner is repeated."""
 
@@ -70,8 +75,7 @@ def _command_edit(suspect: Suspect, change: DeviceChange) -> SiteEdit:
         return HostCommands(
             device=host, commands=commands, undo=undo, lasting=lasting.lines, lasting_path=path
         )
-    can_derive_files = owner in _PATCHED and suspect.state_class is not StateClass.SYSCTL
-    if commands and can_derive_files:
+    if commands and owner in _PATCHED:
         return HostCommands(device=host, commands=commands, undo=undo)
     return ManualEdit(device=host, text=remedy(suspect, change))
 

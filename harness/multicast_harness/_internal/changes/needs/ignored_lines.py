@@ -12,8 +12,8 @@ from multicast_harness._internal.ingest.configs.base.line_rules import Effect, S
 from multicast_harness._internal.ingest.configs.base.line_scope import LineScope, line_scope
 from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.configs.linux import option_effects
-from multicast_harness._internal.ingest.configs.linux.commands import is_strict_arp_hook, parse_firewall_hook
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_groups import PARTIAL_WILDCARD
 from multicast_harness._internal.ingest.draft.hosts.settings import filtering_settings
@@ -30,6 +30,9 @@ from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.devices import VlanFilter
+from multicast_harness._internal.site.kernel_commands import (
+    KernelCommand,
+)
 from .evidence import has_settled_hooks
 from .state import SiteState
 
@@ -155,13 +158,15 @@ def _routed_filters(configuration: Configuration, listed: Sequence[Assumption]) 
 
 def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[IgnoredLine]:
     """Yield the ignored lines of a host. ``has_zones`` is true if its firewalld zones are in the input."""
+    hooks = hooks_by_line(configuration)
     for line, assumption in unparsed_lines(configuration.ledger):
+        command = hooks[line.number].only_command if line.number in hooks else None
         subject = assumption.parameter("subject")
         if subject == "stock-include" or (subject == "zone" and has_zones):
             continue
         if line.number in configuration.device.rejected:
             continue  # The route lookup evaluates this line.
-        if is_strict_arp_hook(line.text):
+        if is_strict_arp(command):
             continue  # A traced path always ends at the interface that has the address.
         rules = [option_effects.rule_for(clause.text) for clause in configuration.ledger.clauses(line)]
         if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
@@ -169,7 +174,7 @@ def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[Ig
         scope = LineScope(subjects=frozenset(configuration.ledger.subjects(line)))
         prefixes = configuration.device.rule_sources.get(line.number, ())
         sources = tuple(map(ip_network, prefixes)) if all(prefixes) else ()
-        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(line), sources=sources)
+        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(command), sources=sources)
     for interface, selector, assumption in filtering_settings(configuration):
         scope = LineScope(subjects=frozenset({interface}))
         yield IgnoredLine(assumption=assumption, scope=scope, selector=selector)
@@ -202,12 +207,18 @@ def stanza_of(configuration: Configuration, line: Line) -> str | None:
     return None
 
 
-def _hook_ruleset(line: Line) -> Ruleset | None:
+def is_strict_arp(command: KernelCommand | None) -> bool:
+    """Return whether a command only stops an interface from answering ARP for another interface's address."""
+    if command is None or not command.target.endswith("/arp_ignore"):
+        return False
+    return command.settings.get(command.target) == "1"
+
+
+def _hook_ruleset(command: KernelCommand | None) -> Ruleset | None:
     """Return the rule of a hook as a rule set, or None if the line is not a rule that loads by itself."""
-    words = parse_firewall_hook(line.text)
-    if not words:
+    if command is None or command.argv[0] not in {"iptables", "ip6tables"}:
         return None
-    ruleset, problems = load_ruleset([FirewallCommand(tool=words[0], arguments=tuple(words[1:]))])
+    ruleset, problems = load_ruleset([FirewallCommand(tool=command.argv[0], arguments=command.argv[1:])])
     return None if problems else ruleset
 
 

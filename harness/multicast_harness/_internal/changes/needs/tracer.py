@@ -144,6 +144,8 @@ class Tracer:
         try:
             _check_protection(forward_path)
             _check_protection(return_path)
+            self._check_faults(sender, forward_path, connection.destination)
+            self._check_faults(receiver, return_path, forward_path.source)
             outcome = evaluate(connection, forward_path, return_path)
         except _Undeliverable as failure:
             outcome = failure.outcome
@@ -177,6 +179,10 @@ class Tracer:
         if is_symmetric and self._drops_request(receiver, forward_path, request):
             return replace(worse, needs_tracking=True)
         return worse
+
+    def _check_faults(self, host: str, path: _Path, peer: Address) -> None:
+        if fault := self._hosts[host].blocking_fault(path.interfaces[0], peer):
+            raise _Undeliverable(f"{host} has the fault that `{fault.repair}` corrects")
 
     def _drops_request(self, receiver: str, path: _Path, request: Packet) -> bool:
         """Return whether the firewall of a receiver certainly drops a packet that opens a connection."""
@@ -238,8 +244,6 @@ class Tracer:
         if hop is None:
             health = Health.UNKNOWN if sender.has_unknown_address else Health.BROKEN
             raise _Undeliverable(f"{sender.name} has no route to {destination}", health=health)
-        if any(entry[:3] == (str(hop.address), "dev", hop.interface) for entry in sender.stale_neighbours):
-            raise _Undeliverable(f"{sender.name} has a wrong static neighbour entry for {hop.address}")
         next_host = receiver if hop.address == destination else self._gateway(hop.address, receiver)
         if next_host is None:
             reason = f"{sender.name} routes {destination} through {hop.address}, whose routes are unknown"

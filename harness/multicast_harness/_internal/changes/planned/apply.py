@@ -11,7 +11,7 @@ from pathlib import Path
 from multicast_harness._internal.emit.site_change import describe_test
 from multicast_harness._internal.ingest.bundles import STDIN, InputFileError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import InvalidFileError
-from multicast_harness._internal.ingest.live_commands import deleted_neighbour
+from multicast_harness._internal.ingest.live_commands import is_unmodelled
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.changes import (
@@ -24,6 +24,9 @@ from multicast_harness._internal.site.changes import (
     SiteEdit,
     SwitchCommands,
 )
+from multicast_harness._internal.site.kernel_commands import (
+    parse_kernel_command,
+)
 from multicast_harness._internal.site.patches import apply_hunks
 from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.terminal import replace_unprintable
@@ -31,7 +34,7 @@ from . import cluster, firewalld, firewalls
 from .files import NoPatchError, PlannedFiles
 from .network import patch_network, with_bond_name
 from .network_settings import describe_settings
-from .running_state import delete_neighbour, restore_running_state
+from .running_state import collected_files, correct_kernel_state, restore_running_state
 from .switches import check_commands
 
 _RUNNING_STATE_ONLY = "it changes only the running state, and no file"
@@ -139,7 +142,12 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
         raise NoPatchError(f"the commands for {edit.device} have no equivalent in a file") from error
     of_network = []
     for argv in filter(None, commands):
-        if argv[0].partition("-")[0] in firewalls.RULE_FILES:
+        command = parse_kernel_command(argv)
+        # A command that the undo repeats, like the promotion of addresses, only accompanies another change.
+        is_auxiliary = argv in undo or command.target.endswith("/promote_secondaries")
+        if is_unmodelled(command) and not is_auxiliary and collected_files(files, edit.device):
+            correct_kernel_state(files, edit.device, command)
+        elif argv[0].partition("-")[0] in firewalls.RULE_FILES:
             firewalls.patch_rule_file(files, edit.device, argv)
         elif argv[0] == "firewall-cmd":
             firewalld.patch_zone(files, edit.device, argv)
@@ -147,8 +155,6 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
             firewalls.patch_ufw(files, edit.device, argv)
         elif argv[:2] == ["pvesh", "create"]:
             firewalls.patch_proxmox_file(files, edit.device, [firewalls.proxmox_rule(argv)])
-        elif deleted_neighbour(shlex.join(argv)):
-            delete_neighbour(files, edit.device, shlex.join(argv))
         else:
             of_network.append(argv)
     if not of_network:

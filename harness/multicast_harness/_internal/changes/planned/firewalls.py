@@ -52,7 +52,7 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     direction = _UFW_DIRECTION.fullmatch(chain.lower())
     if is_filter and direction and _ufw_file(files, host, tool):
         _patch_ufw_file(files, host, tool, direction[1], added)
-        override_dropping_hooks(files, host, address, argv, is_saved=False)
+        override_dropping_hooks(files, host, argv, is_saved=False)
         return
     for manager in Manager:
         if manager.owns_any([table, chain]):
@@ -61,14 +61,14 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     for member in _rule_files(files, host, tool):
         if text := with_inserted_rule(files.text(member), command):
             files.update(member, text, host)
-            override_dropping_hooks(files, host, address, argv, is_saved=True)
+            override_dropping_hooks(files, host, argv, is_saved=True)
             return
     # The absence of a rule file shows nothing if the archive lacks the host's other configuration too.
     members = files.of_host(host)
     if not network_files(members) or find_changed_listing(members, command) is None:
         raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
     files.add_live_commands(host, LIVE_FIREWALL, [command])
-    override_dropping_hooks(files, host, address, argv, is_saved=False)
+    override_dropping_hooks(files, host, argv, is_saved=False)
 
 
 def patch_ufw(files: PlannedFiles, host: str, argv: Argv) -> None:

@@ -2,20 +2,12 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 from contextlib import suppress
 from ipaddress import ip_address
 
-from multicast_harness._internal.ingest.configs.linux.added_entries import (
-    is_neighbour_hook,
-    mentions_neighbour,
-)
-from multicast_harness._internal.ingest.configs.linux.firewall_hooks import (
-    DroppingHook,
-    deletes_rule,
-    parse_dropping_hooks,
-)
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.live_commands import is_covered
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
@@ -24,62 +16,96 @@ from multicast_harness._internal.net.protocols.firewall.rules import FirewallRul
 from multicast_harness._internal.net.protocols.firewall.set_matching import History, Matcher
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.openings import ChainAddress
+from multicast_harness._internal.site.kernel_commands import (
+    KernelCommand,
+    Verb,
+    parse_kernel_command,
+)
+from multicast_harness._internal.site.startup_lines import (
+    StartupLine,
+    parse_startup_file,
+)
 from .files import NoPatchError, PlannedFiles
 from .network import configured_network, host_network_files
 from .network_settings import Argv
 
 
-def remove_neighbour_hooks(files: PlannedFiles, host: str, address: str) -> None:
-    """Remove the hooks that add or delete the neighbour entry for an address. Raises NoPatchError."""
+def remove_hooks(files: PlannedFiles, host: str, live: KernelCommand) -> None:
+    """Remove the hooks that a live command reverts, together with their teardown. Raises NoPatchError."""
     for member in host_network_files(files, host):
-        lines = files.text(member).split("\n")
-        kept = [line for line in lines if not is_neighbour_hook(line, address)]
-        if any(mentions_neighbour(line, address) for line in kept):
-            raise NoPatchError(
-                f"the neighbour entry for {address} must be removed manually from {member.name}"
-            )
-        if kept != lines:
-            files.update(member, "\n".join(kept), host)
+        hooks = _hooks(files, member)
+        faulty = [hook for hook in hooks if not hook.is_teardown and any(map(live.reverts, hook.commands))]
+        for hook in faulty:
+            if not is_covered(hook, [live]):
+                raise NoPatchError(
+                    f"line {hook.number} of {member.name} has other commands, so change it manually"
+                )
+        for hook in reversed(hooks) if faulty else ():
+            if is_covered(hook, [live]):
+                _remove(files, host, member, hook)
 
 
-def override_dropping_hooks(
-    files: PlannedFiles, host: str, chain: ChainAddress, insertion: Argv, *, is_saved: bool
-) -> None:
-    """Keep the hooks of a host from dropping the packets that an inserted rule accepts.
+def repeat_exception(files: PlannedFiles, host: str, live: KernelCommand) -> None:
+    """Repeat a live command after the last hook to whose route or rule it adds an exception."""
+    for member in host_network_files(files, host):
+        for hook in reversed(_hooks(files, member)):
+            if not hook.is_teardown and any(map(live.bypasses, hook.commands)):
+                _add_after(files, host, member, hook, f"{live} || true")
+                break
 
-    A hook is removed if it drops no other packets. Otherwise, a new hook repeats the ``insertion`` after it.
+
+def override_dropping_hooks(files: PlannedFiles, host: str, argv: Argv, *, is_saved: bool) -> None:
+    """Keep the hooks of a host from dropping the packets that the rule in the command ``argv`` accepts.
+
+    A hook is removed if it drops no other packets. Otherwise, a new hook repeats the command after it.
     ``is_saved`` is true if a rule file has the new rule, which then precedes every appended rule.
     """
+    insertion = parse_kernel_command([word for word in argv if word not in {"--echo", "--handle"}])
     for member in host_network_files(files, host):
-        lines = files.text(member).split("\n")
-        has_teardown = any(deletes_rule(line, chain.chain) for line in lines)
-        edited, pending = [], []
-        for line in lines:
-            hooks = [hook for hook in parse_dropping_hooks(line) if _is_in_chain(hook, chain)]
-            overlaps, is_covered = _compare(files, host, hooks[0], insertion) if hooks else (False, False)
-            if overlaps and is_covered and not has_teardown and HIDDEN not in line:
-                continue
-            edited.append(line)
-            if overlaps and (not is_saved or any(hook.inserts for hook in hooks)):
-                pending.append(hooks[0].prefix + shlex.join(insertion))
-            if not line.endswith("\\"):
-                edited += pending
-                pending = []
-        if edited != lines:
-            files.update(member, "\n".join(edited), host)
+        hooks = _hooks(files, member)
+        for hook in reversed(hooks):
+            for dropping in () if hook.is_teardown else filter(insertion.bypasses, hook.commands):
+                overlaps, accepts_all = _compare(files, host, dropping, insertion)
+                if overlaps and accepts_all and _is_removable(hook, hooks, files.text(member)):
+                    _remove(files, host, member, hook)
+                elif overlaps and (not is_saved or dropping.verb is Verb.INSERT):
+                    _add_after(files, host, member, hook, str(insertion))
+                    break
 
 
-def _is_in_chain(hook: DroppingHook, chain: ChainAddress) -> bool:
-    has_default_table = chain.tool != "nft" and hook.words.isdisjoint({"-t", "--table"})
-    is_in_table = chain.table == "filter" if has_default_table else chain.table in hook.words
-    return hook.tool == chain.tool and is_in_table and chain.chain in hook.words
+def _is_removable(hook: StartupLine, hooks: Sequence[StartupLine], text: str) -> bool:
+    """Return whether a hook only adds a rule, and no other hook would fail to delete that rule."""
+    if hook.only_command is None or HIDDEN in text.split("\n")[hook.last - 1]:
+        return False
+    for other in hooks:
+        if any(each.verb is Verb.DELETE and each.chain == hook.only_command.chain for each in other.commands):
+            return False
+    return True
 
 
-def _compare(files: PlannedFiles, host: str, hook: DroppingHook, insertion: Argv) -> tuple[bool, bool]:
+def _hooks(files: PlannedFiles, member: Member) -> tuple[StartupLine, ...]:
+    return parse_startup_file(member.path, files.text(member))
+
+
+def _remove(files: PlannedFiles, host: str, member: Member, hook: StartupLine) -> None:
+    lines = files.text(member).split("\n")
+    del lines[hook.number - 1 : hook.last]
+    files.update(member, "\n".join(lines), host)
+
+
+def _add_after(files: PlannedFiles, host: str, member: Member, hook: StartupLine, command: str) -> None:
+    lines = files.text(member).split("\n")
+    lines.insert(hook.last, hook.prefix + command)
+    files.update(member, "\n".join(lines), host)
+
+
+def _compare(
+    files: PlannedFiles, host: str, hook: KernelCommand, insertion: KernelCommand
+) -> tuple[bool, bool]:
     """Return whether a new rule may accept any packet that a hook drops, and whether it accepts all."""
-    version = 6 if hook.tool == "ip6tables" else 4
-    dropping, accepting = _rule(hook.command, version), _rule(insertion, version)
+    assert hook.chain is not None
+    version = 6 if hook.chain.tool == "ip6tables" or "ip6" in insertion.arguments else 4
+    dropping, accepting = _rule(hook, version), _rule(insertion, version)
     if dropping is None or accepting is None:
         return True, False
     if accepting.can_match(Field.PROTOCOL, (UDP,)) and _spares_cluster(files, host, dropping):
@@ -94,13 +120,18 @@ def _compare(files: PlannedFiles, host: str, hook: DroppingHook, insertion: Argv
     return bool(sets.intersection(dropped, accepted)), not sets.difference(dropped, accepted)
 
 
-def _rule(command: Sequence[str], version: int) -> FirewallRule | None:
-    """Return the rule that an iptables command adds to the input or output chain, or else None."""
-    if not command or command[0] == "nft":
+def _rule(command: KernelCommand, version: int) -> FirewallRule | None:
+    """Return the rule that a command adds to any chain, or None if it cannot be evaluated by itself."""
+    if command.chain is None or command.verb is Verb.OTHER:
         return None
-    tool = command[0].partition("-")[0]
-    ruleset, problems = load_ruleset([FirewallCommand(tool=tool, arguments=tuple(command[1:]))])
-    for chain, _ in (*ruleset.base_chains(version, "input"), *ruleset.base_chains(version, "output")):
+    if command.chain.tool == "nft":
+        rule = " ".join(command.arguments)
+        text = f"table inet t {{\nchain c {{\ntype filter hook forward priority 0\n{rule}\n}}\n}}\n"
+        call = FirewallCommand(tool="nft", arguments=("-f", "-"), text=text)
+    else:
+        call = FirewallCommand(tool=command.chain.tool, arguments=("-A", "FORWARD", *command.arguments))
+    ruleset, problems = load_ruleset([call])
+    for chain, _ in ruleset.base_chains(version, "forward"):
         if chain.rules and not problems:
             return chain.rules[0]
     return None

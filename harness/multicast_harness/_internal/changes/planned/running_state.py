@@ -8,17 +8,26 @@ from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
 from multicast_harness._internal.facts.hosts import RouteTable
-from multicast_harness._internal.ingest.configs.linux.added_entries import added_entries, object_name
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.host_inputs import recorded_network
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, deleted_neighbour
+from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
+from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
 from multicast_harness._internal.site.devices import Device
+from multicast_harness._internal.site.kernel_commands import (
+    KernelCommand,
+    Subject,
+    Verb,
+    parse_kernel_command,
+)
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
-from .files import NoPatchError, PlannedFiles
-from .hooks import remove_neighbour_hooks
+from .files import NoPatchError, PlannedFiles, unknown_lines
+from .hooks import remove_hooks, repeat_exception
 from .network import configured_network, patch_network
 from .network_settings import Argv
+from .sysctl_files import persist_sysctl
 
 
 def restore_running_state(
@@ -30,9 +39,8 @@ def restore_running_state(
     Raises NoPatchError, and InputFileError if the effect of a command is unknown.
     """
     original = PlannedFiles(files.site)
-    collected = [member for member in original.of_host(host) if member.snapshot is not None]
-    settings = [argv for argv in commands if tuple(argv[:3]) != ("ip", "rule", "del")]
-    if not collected or patch_network(original, host, settings, undo):
+    collected = collected_files(original, host)
+    if not collected or patch_network(original, host, commands, undo):
         return []
     configuration = configured_network(original, host)
     if any(_is_reverted_at_boot(argv, configuration) for argv in commands):
@@ -40,7 +48,7 @@ def restore_running_state(
     network = recorded_network(collected, files.site.parser.output)
     before = network.state
     lines = [shlex.join(argv) for argv in commands]
-    network.run(lines)
+    network.run(parse_live_commands(lines))
     device, after = configuration.device, network.state
     lines += _lost_vlans(device, before, after)
     lines += _lost_routes(device, before, after)
@@ -48,29 +56,49 @@ def restore_running_state(
     return lines
 
 
-def delete_neighbour(files: PlannedFiles, host: str, command: str) -> None:
-    """Add the deletion of a neighbour entry to a fix, and remove the hooks that would add it again.
+def collected_files(files: PlannedFiles, host: str) -> list[Member]:
+    """Return the files and listings in the archive of a host."""
+    return [member for member in files.of_host(host) if member.snapshot is not None]
 
-    Raises NoPatchError, and InputFileError if no archive records the entry.
+
+def correct_kernel_state(files: PlannedFiles, host: str, command: KernelCommand) -> None:
+    """Add a live command to a fix, and edit the lines that would recreate the fault at boot.
+
+    Raises NoPatchError, and InputFileError if the effect of the command is unknown.
     """
-    collected = [member for member in files.of_host(host) if member.snapshot is not None]
-    recorded_network(collected, files.site.parser.output).run([command])
-    remove_neighbour_hooks(files, host, deleted_neighbour(command))
-    files.add_live_commands(host, LIVE_NETWORK, [command])
+    lines = [str(command)]
+    recorded_network(collected_files(files, host), files.site.parser.output).run(parse_live_commands(lines))
+    remove_hooks(files, host, command)
+    repeat_exception(files, host, command)
+    if command.subject is Subject.SYSCTL:
+        persist_sysctl(files, host, command)
+    elif _may_configure(configured_network(files, host), command):
+        raise NoPatchError(
+            f"the network files of {host} may revert `{command}`, and must be checked manually"
+        )
+    files.add_live_commands(host, LIVE_NETWORK, lines)
+
+
+def _may_configure(configuration: Configuration, command: KernelCommand) -> bool:
+    """Return whether an option other than a hook may produce the state that a command corrects."""
+    host = Host(name="", device=configuration.device)
+    if command.subject is Subject.LINK and command.interface in host.tracer.interfaces:
+        interface = host.interface(command.interface)
+        configured = {**interface.flags, **interface.port_options}
+        if any(configured.get(key, value) != value for key, value in command.settings.items()):
+            return True
+    # Unlike ifupdown, the other tools have options for routing rules, neighbours and qdiscs.
+    return "ifupdown" not in configuration.platform.name and unknown_lines(configuration) > 0
 
 
 def _is_reverted_at_boot(argv: Argv, configuration: Configuration) -> bool:
     """Return whether the files leave the interface of a command down, or may add an entry it deletes."""
     if not inactive_interfaces(configuration, None).isdisjoint(argv):
         return True
-    if "del" not in argv:
-        return False
-    values = {word.removesuffix("/32") for word in argv if word[:1].isdecimal()}
-    for line in configuration.ledger.lines:
-        for entry in added_entries(line.text):
-            arguments = {word.removesuffix("/32") for word in entry.arguments}
-            if object_name(argv[1]) in entry.kind and values & arguments:
-                return True
+    command = parse_kernel_command(argv)
+    for hook in hooks_by_line(configuration).values():
+        if command.verb is Verb.DELETE and not hook.is_teardown and any(map(command.reverts, hook.commands)):
+            return True
     return False
 
 

@@ -8,6 +8,10 @@ from dataclasses import replace
 
 from multicast_harness._internal.collect.commands import LISTINGS
 from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.site.startup_lines import (
+    SYSCTL_CONF,
+    is_sysctl_file,
+)
 from multicast_harness._internal.terminal import escape_name
 from .catalogue import file_kind
 from .limits import InputFileError
@@ -18,6 +22,7 @@ FORMAT = "mcast-collect"
 MANIFEST = "manifest.json"
 _VERSION = 1
 _KERNEL_LOG = "logs/kernel.log"
+_SYSCTL_LINK = "/etc/sysctl.d/99-sysctl.conf"
 _MAX_DETAIL = 200
 _KERNEL_STATE = "state/"
 _IGNORED = tuple(f"commands/{name}" for name, listing in LISTINGS.items() if listing.ignored)
@@ -59,12 +64,25 @@ def read_collected(root: str, manifest: Member, files: Mapping[str, Member], *, 
     # A replica reports the gaps in its own items, and the diagnosis does not miss an output that it ignores.
     expected = [item for item in items if not item.get("path", "").startswith((_KERNEL_STATE, *_IGNORED))]
     gaps = _gaps(snapshot, [item for item in expected if is_whole or item.get("path") in files], files)
+    # A sysctl file must not be mistaken for a listing of the present values.
+    others = [member for member in members if not is_sysctl_file(member.path)]
     return Inputs(
-        members=tuple(member for member in members if not member.item.startswith(_KERNEL_STATE)),
+        members=tuple(member for member in others if not member.item.startswith(_KERNEL_STATE)),
+        unparsed=_sysctl_files(members),
         kernel_state=tuple(member for member in members if member.item.startswith(_KERNEL_STATE)),
         snapshots=(snapshot,),
         unread=tuple(gaps),
     )
+
+
+def _sysctl_files(members: list[Member]) -> tuple[Member, ...]:
+    """Return the sysctl files, without the link through which systemd reads sysctl.conf."""
+    files = {member.path: member for member in members if is_sysctl_file(member.path)}
+    if {SYSCTL_CONF, _SYSCTL_LINK} <= files.keys() and files[SYSCTL_CONF].text() == files[
+        _SYSCTL_LINK
+    ].text():
+        del files[_SYSCTL_LINK]
+    return tuple(files.values())
 
 
 def _parse_manifest(manifest: Member) -> tuple[dict[str, str], list[dict[str, str]]]:

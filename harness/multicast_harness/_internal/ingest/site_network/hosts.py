@@ -16,12 +16,17 @@ from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.host_files import (
     HOSTS_FILE,
     HostFile,
-    deleted_neighbour_entries,
+    StartupCommand,
     effective_entries,
+    startup_commands,
 )
 from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface, resolve_interface
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
+from multicast_harness._internal.site.kernel_commands import (
+    KernelCommand,
+    Subject,
+)
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from ..configs.read import Configuration
 from ..draft.bonds import kernel_mode
@@ -95,6 +100,20 @@ WHOLE_HOST = ""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class RecordedFault:
+    """Recorded state that the live command ``repair`` corrects. ``setup`` creates it in a lab.
+
+    The model does not evaluate such state. If the evidence shows a failure of the host, the fault
+    ``is_disruptive`` and is predicted to block the traffic that it may affect. A lab then tests this.
+    """
+
+    repair: KernelCommand
+    undo: tuple[LinuxCommand, ...]
+    setup: tuple[LinuxCommand, ...] = ()
+    is_disruptive: bool = True
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class RecordedState:
     """The state of a host that only its archive shows. Only a lab applies its commands and routes.
 
@@ -104,8 +123,7 @@ class RecordedState:
 
     commands: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
     routes: tuple[PolicyRoute, ...] = ()
-    stale_neighbours: tuple[tuple[str, ...], ...] = ()
-    """The arguments of ``ip neighbour`` for the static entries that a fix deletes."""
+    faults: tuple[RecordedFault, ...] = ()
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -244,10 +262,31 @@ class Host:
         return None
 
     @cached_property
-    def stale_neighbours(self) -> list[tuple[str, ...]]:
-        """The wrong neighbour entries that this version still has. Each begins with ``ADDRESS dev NAME``."""
-        deleted = set(deleted_neighbour_entries(self.files))
-        return [entry for entry in self.recorded.stale_neighbours if entry not in deleted]
+    def startup_commands(self) -> tuple[StartupCommand, ...]:
+        """The commands that the files run at boot, even if the configuration is the running state."""
+        return tuple(startup_commands(self.files))
+
+    @cached_property
+    def live_commands(self) -> tuple[KernelCommand, ...]:
+        """The commands with which a fix has changed the running network."""
+        return next((file.commands for file in self.files if file.commands), ())
+
+    @cached_property
+    def faults(self) -> list[RecordedFault]:
+        """The recorded faults that this version still has."""
+        return [fault for fault in self.recorded.faults if fault.repair not in self.live_commands]
+
+    def blocking_fault(self, interface: str, peer: Address) -> RecordedFault | None:
+        """Return a fault that is predicted to block the packets from an interface to a peer, or None."""
+        for fault in self.faults:
+            repair = fault.repair
+            layers = [layer.name for layer in self.device.network.stack(self.tracer.interfaces[interface])]
+            is_on_path = repair.interface in {"", *layers} or repair.subject is Subject.ROUTE
+            hop = self.next_hop(peer) if repair.subject is Subject.NEIGHBOUR else None
+            is_selected = repair.network is None or (hop.address if hop else peer) in repair.network
+            if fault.is_disruptive and is_on_path and is_selected:
+                return fault
+        return None
 
     def next_hop(self, destination: Address) -> NextHop | None:
         """Look up the route to an address. Return None if the host has no such route."""

@@ -13,21 +13,30 @@ from multicast_harness._internal.changes.planned.network_settings import (
     editable_settings,
     link_options,
 )
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.configs.host_facts import depends_on_dhcp
-from multicast_harness._internal.ingest.configs.linux.added_entries import added_entries
 from multicast_harness._internal.ingest.configs.read import read
+from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.hosts import HostInterface
+from multicast_harness._internal.site.kernel_commands import (
+    KernelCommand,
+    Subject,
+    Verb,
+    parse_kernel_command,
+)
 from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
+from multicast_harness._internal.site.startup_lines import (
+    is_sysctl_file,
+    parse_startup_file,
+)
 from multicast_harness._internal.site.vlan_ranges import format_ranges, vlans
-from ..kernel_state.listings import Recording
 from ..kernel_state.model import DeviceChange, LastingChange, SettingOwner, StateClass, Suspect
 from .nodes import RecordedNode
 
 _Test = Callable[[Device], bool]
 _RESTART = "a reboot or a restart of the network"
 _VPN = re.compile(r"(?:tailscale|wg|tun(?!l)|zt).*")
-_SYSCTL_FILE = re.compile(r"/etc/sysctl\.(?:conf|d/[^/]+\.conf)")
 _OPTIONS = {
     "mtu": "mtu",
     "id": "vlan-id",
@@ -43,7 +52,7 @@ _OPTIONS = {
 def lasting_setting(node: RecordedNode, suspect: Suspect, change: DeviceChange) -> LastingChange:
     """Return the lasting form of a change to anything but a firewall."""
     if suspect.state_class is StateClass.SYSCTL:
-        return _sysctl(node, assignment=change.commands[0].argv[-1])
+        return _hook(node, change) or _sysctl(node, assignment=change.commands[0].argv[-1])
     if interface := _vpn_interface(node, suspect):
         return _vpn_change(interface, suspect, change)
     if node.network is None:
@@ -54,7 +63,7 @@ def lasting_setting(node: RecordedNode, suspect: Suspect, change: DeviceChange) 
     if suspect.state_class is StateClass.ADDRESS:
         correction = _address(node, change)
     elif suspect.state_class in {StateClass.LINK, StateClass.BRIDGE}:
-        correction = _link_option(node, change)
+        correction = _link_option(node, change) or _hook(node, change)
     else:
         correction = _hook(node, change)
     return correction or _unknown(node)
@@ -111,13 +120,10 @@ def _sysctl(node: RecordedNode, assignment: str) -> LastingChange:
 def _sysctl_lines(node: RecordedNode, key: str) -> Iterator[tuple[str, int, str]]:
     """Yield the path, the line number and the value of each assignment to a sysctl in the host's files."""
     for member in node.members:
-        if not _SYSCTL_FILE.fullmatch(member.path):
-            continue
-        for row in Recording(member.name, ()).read(member) or ():
-            # A leading minus sign only makes sysctl ignore errors.
-            name, _, value = str(row).removeprefix("-").partition("=")
-            if sysctl_path(name.strip()) == sysctl_path(key):
-                yield member.path, row.line, value.strip()
+        if is_sysctl_file(member.path):
+            for line in parse_startup_file(member.path, read_text(member)):
+                if (value := line.commands[0].settings.get(sysctl_path(key))) is not None:
+                    yield member.path, line.number, value
 
 
 def _vpn_interface(node: RecordedNode, suspect: Suspect) -> str:
@@ -420,55 +426,27 @@ def _set_option(
 
 
 def _hook(node: RecordedNode, change: DeviceChange) -> LastingChange | None:
-    """Find the line that adds a route, a rule or another entry, by the words that identify the entry."""
-    without_family = [word for word in change.commands[0].argv if word != "-6"]
-    tool, kind, verb, *words = without_family  # An example is "ip route add ...".
-    is_addition = verb in {"add", "prepend"}
-    number = _find_adding_line(node, tool, kind, _identifying_words(kind, words))
-    if number is not None:
-        if is_addition:
-            return _in_files(node, f"already adds this {kind}", number=number, is_needed=False)
-        entry = "neighbour entry" if kind == "neighbour" else kind
-        return _in_files(node, f"remove the {entry}", number=number)
+    """Find the line that adds a route, a rule or another entry, or that assigns a wrong value."""
+    command = parse_kernel_command(change.commands[0].argv)
+    noun = "setting" if command.settings else command.subject.replace("neighbour", "neighbour entry")
+    for number, configured in _boot_commands(node):
+        if configured.verb is Verb.ADD and command.reverts(configured):
+            return _in_files(node, f"remove the {noun}", number=number)
+        if configured.verb is Verb.ADD and command.is_same_entry(configured) and not command.settings:
+            return _in_files(node, f"already adds this {noun}", number=number, is_needed=False)
     # The kernel itself adds the connected routes and the default rules.
-    options = dict(pairwise(words))
-    adds_static_route = is_addition and kind == "route" and options.get("proto") != "kernel"
-    return _at_boot(node, change) if adds_static_route else None
+    adds_route = command.subject is Subject.ROUTE and command.verb is Verb.ADD
+    return _at_boot(node, change) if adds_route and command.options.get("proto") != "kernel" else None
 
 
-def _find_adding_line(node: RecordedNode, tool: str, kind: str, identity: set[str]) -> int | None:
-    """Return the number of the first line that adds an entry with all words of ``identity``, or None."""
-    assert node.network is not None
-    for line in node.network.configuration.ledger.lines:
-        for entry in added_entries(line.text):
-            is_same_kind = entry.tool == tool and kind in entry.kind
-            if is_same_kind and identity.issubset(entry.arguments):
-                return line.number
-    return None
-
-
-def _identifying_words(kind: str, arguments: list[str]) -> set[str]:
-    """Return the arguments of a command that a line in a file must have to refer to the same entry."""
-    value_after = dict(pairwise(arguments))
-    keywords = ("from", "to", "via", "lookup", "table")
-    values = [value_after[keyword] for keyword in keywords if keyword in value_after]
-    if kind in {"route", "neighbour"}:
-        values.append(_destination_in(arguments))
-    words = set()
-    for value in values:
-        # A file can omit the length of a host prefix, and the default table and selector.
-        word = value.removesuffix("/32")
-        if word not in {"main", "all"}:
-            words.add(word)
-    if not words:  # Only the interface can identify the entry.
-        words.add(value_after.get("dev", ""))
-    return words
-
-
-def _destination_in(arguments: list[str]) -> str:
-    """Return the destination of a route or a neighbour entry, or an empty string if there is none."""
-    for word in arguments:
-        # The destination has no keyword. It is the first argument that is not a keyword itself.
-        if word == "default" or not word.isalpha():
-            return word
-    return ""
+def _boot_commands(node: RecordedNode) -> Iterator[tuple[int, KernelCommand]]:
+    """Yield the commands of the hooks, and a command for each configured route, with their line numbers."""
+    if node.network is None:
+        return
+    configuration = node.network.configuration
+    for number, hook in hooks_by_line(configuration).items():
+        if not hook.is_teardown:
+            yield from ((number, command) for command in hook.commands)
+    for route in configuration.device.routes:
+        next_hop = ("via", str(route.gateway)) if route.gateway else ("dev", route.interface)
+        yield route.line, parse_kernel_command(("ip", "route", "add", str(route.destination), *next_hop))

@@ -7,13 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from itertools import chain
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.needs.evidence import listing_of, read_evidence
+from multicast_harness._internal.changes.needs.evidence import is_same_host, listing_of, read_evidence
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.versions import Versions
 from multicast_harness._internal.facts.hosts import Interface
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
+from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.ingest.site_network.wiring import Card
@@ -22,6 +24,8 @@ from multicast_harness._internal.site.hosts import HostInterface, HostNetwork
 from .instructions.file_steps import changed_files
 from .ordering.restarts import usual_tool
 
+_OVS_DATAPATH = "ovs-system"
+"""The master that the kernel lists for every port of Open vSwitch."""
 _Listing = Mapping[str, Interface]
 
 
@@ -37,6 +41,7 @@ def with_recorded_links(versions: Versions, old: Site) -> Versions:
         assumptions += _unseen_carriers(name, listing, end)
         if host.configuration is None or host.configuration.platform is RUNNING_STATE:
             continue
+        assumptions += _moved_ovs_cards(host, listing, old)
         recorded = _as_recorded(host, listing, start)
         if recorded is host:
             continue
@@ -56,6 +61,39 @@ def _unseen_carriers(host: str, listing: _Listing, end: SiteState) -> Iterator[A
         if not listed.is_enabled and Card(host, name) in end.switching.port_of:
             reason = f"{name} of {host} is disabled in the archive, and is assumed to get a carrier"
             yield AssumptionCode.LINK_PORTS.assumption(file="cluster", reason=reason, node=host, card=name)
+
+
+def _moved_ovs_cards(host: Host, listing: _Listing, site: Site) -> Iterator[Assumption]:
+    """Yield an assumption for each card in use that Open vSwitch may attach elsewhere than the files do."""
+    assert host.configuration is not None
+    cards = {card for path in chain(*host.exits.values()) for card in path.uplink.cards}
+    attached = sorted(card for card in cards & listing.keys() if listing[card].master == _OVS_DATAPATH)
+    if not attached:
+        return
+    shown = _shown_ovs_interfaces(host.name, site)
+    bridges = [name for name in host.device.bridges if host.interface(name).is_ovs]
+    for card in attached:
+        master = host.tracer.interfaces[card].master
+        if card in shown:
+            agrees = shown[card].master == master
+        else:
+            agrees = len(bridges) == 1 and bridges[0] in host.tracer.masters(card)
+        if not agrees:
+            reason = (
+                f"the archive does not show {card} of {host.name} in the Open vSwitch bridge or bond that "
+                "its files specify; compare them with `ovs-vsctl show`"
+            )
+            yield AssumptionCode.UNSAVED_SETTING.assumption(
+                file=host.configuration.ledger.source, reason=reason
+            )
+
+
+def _shown_ovs_interfaces(host: str, site: Site) -> Mapping[str, HostInterface]:
+    for member in site.inputs.members:
+        is_listing = member.command.startswith("ovs-vsctl") and member.command.endswith(" show")
+        if is_listing and is_same_host(member.host, host, site) and (parsed := read(member.text())):
+            return parsed.device.network.interfaces
+    return {}
 
 
 def _runs_network_tool(old: Host, new: Host) -> bool:

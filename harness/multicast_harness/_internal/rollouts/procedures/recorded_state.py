@@ -1,7 +1,7 @@
 """Give the hosts of a procedure the state that their archives record.
 
-No parsed network configuration contains the kernel settings and the policy routing, so they stay the same
-throughout a rollout. The archives also show the state of the interfaces and of corosync.
+No parsed network configuration contains the kernel settings and the policy routing, so only the live
+commands of a fix change them. The archives also show the state of the interfaces and of corosync.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from multicast_harness._internal.changes.needs.running_state import (
     with_listed_interfaces,
     with_observed_quorum,
 )
+from multicast_harness._internal.changes.needs.start_state.start_comparison import observed_pattern
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.versions import Versions
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
@@ -28,7 +29,6 @@ from multicast_harness._internal.ingest.site_network.hosts import (
     PolicyRoute,
     RecordedState,
 )
-from multicast_harness._internal.site.host_files import deleted_neighbour_entries
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.names import match_device_name
 from .recorded_links import with_recorded_links
@@ -43,12 +43,7 @@ _PORTABLE_SYSCTLS = ("net.ipv4.", "net.ipv6.")
 
 def with_recorded_state(versions: Versions, old: Site) -> Versions:
     """Return the versions with the state that the archives of OLD record for each host."""
-    host_names = list(versions.states[0].hosts)
-    recorded = _recorded_states(old, host_names)
-    # Other static entries are omitted, because the hosts have different MAC addresses in a lab.
-    for name in recorded.keys() & versions.states[-1].hosts.keys():
-        stale = tuple(deleted_neighbour_entries(versions.states[-1].hosts[name].files))
-        recorded[name] = replace(recorded[name], stale_neighbours=stale)
+    recorded = _recorded_states(old, *versions.states[:2])
     listed = replace(versions, states=with_listed_interfaces(versions.states, old))
     versions = with_recorded_links(listed, old)
     states = with_lost_multicast(versions.states, old)
@@ -61,21 +56,28 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     return replace(versions, states=(start, *later_states), assumptions=tuple(assumptions))
 
 
-def _recorded_states(site: Site, host_names: list[str]) -> dict[str, RecordedState]:
+def _recorded_states(site: Site, start: SiteState, end: SiteState) -> dict[str, RecordedState]:
     """Return the state that each archive of a site records, by the name of its host."""
     if not site.inputs.snapshots:
         return {}
     from multicast_harness._internal.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
+    from .recorded_faults import recorded_faults  # noqa: PLC0415
 
     recorded = {}
     for snapshot in site.inputs.snapshots:
         single_archive = replace(site.inputs, snapshots=(snapshot,))
         try:
-            (host_state,) = Snapshots(single_archive, has_lacp=True).hosts
+            parsed = Snapshots(single_archive, has_lacp=True)
         except InputFileError:  # The archive has only configuration files.
             continue
-        name = match_device_name(host_state.name, host_names)
+        (host_state,) = parsed.hosts
+        name = match_device_name(host_state.name, list(start.hosts))
         recorded[name] = _recorded_state(host_state)
+        if name in end.hosts and end.hosts[name].live_commands:
+            faults = recorded_faults(
+                end.hosts[name], host_state, parsed.states[0], observed_pattern(start, site)
+            )
+            recorded[name] = replace(recorded[name], faults=tuple(faults))
     return recorded
 
 

@@ -22,8 +22,6 @@ from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
-from multicast_harness._internal.ingest.configs.linux.firewall_hooks import only_drops
-from multicast_harness._internal.ingest.live_commands import reverts_hook
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.wire.membership import Address
@@ -32,6 +30,7 @@ from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, 
 from ..procedures.ordering.steps import StepAction, StepTransition
 from ..procedures.ordering.transients import restarts_link
 from .host_coverage import applied_changes, runs_ignored_tree, unsupported_interfaces
+from .live_coverage import is_applied_live, live_places
 from .switch_coverage import Place, partly_applied_lines, path_lines, traffic_lines
 
 _FAILURE_SETTINGS = frozenset({ChangeEffect.FAILOVER, ChangeEffect.SHRINKING})
@@ -101,15 +100,13 @@ def _host_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> Iterat
         before, after = old.hosts[name], new.hosts[name]
         if before.configuration is None or after.configuration is None:
             continue
+        yield from live_places(before, after)
         if before.configuration is after.configuration or runs_ignored_tree(after):
             continue
         changes = changed_settings(before.configuration, after.configuration)
         applied = applied_changes(changes, before, after) + _moved_with_addresses(changes, before, after)
         for change in changes:
-            text = change.setting.line.text
-            # The replica has the listed rules, whether or not a hook would add one of them again.
-            is_listed = only_drops(text) and has_settled_hooks(name, sites[0])
-            if change.kind == "removed" and (is_listed or reverts_hook(after.files, text)):
+            if is_applied_live(change, before, after, is_settled=has_settled_hooks(name, sites[0])):
                 applied.append(change)
         for change in applied:
             yield _cited_place(change, inputs)

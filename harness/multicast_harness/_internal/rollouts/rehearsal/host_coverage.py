@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.ingest.configs.linux.added_entries import hook_commands
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
-from multicast_harness._internal.ingest.live_commands import routing_deletions
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Port, Value
 from multicast_harness._internal.site.host_settings import options
@@ -106,11 +104,7 @@ def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host)
             incomplete.add(name)
 
     applied = []
-    deleted_lines = before.device.rejected if any(routing_deletions(after.files)) else {}
     for change in changes:
-        if change.kind == "removed" and change.setting.line.number in deleted_lines:
-            applied.append(change)
-            continue
         if change.kind == "removed" and _only_adds_route(change.setting.line, before, built):
             applied.append(change)
             continue
@@ -124,7 +118,8 @@ def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host)
 
 def _only_adds_route(line: Line, host: Host, built: Collection[str]) -> bool:
     """Return whether a line is a hook whose only command adds a unicast route that the replica has."""
-    if not is_hook(line.text) or len(hook_commands(line.text)) != 1:
+    hook = hooks_by_line(host.configuration).get(line.number)
+    if hook is None or hook.only_command is None:
         return False
     routes = [route for route in host.routes if route.line == line.number]
     return any(route.interface in built and not route.destination.is_multicast for route in routes)

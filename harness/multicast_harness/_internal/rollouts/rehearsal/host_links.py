@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
-from multicast_harness._internal.ingest.live_commands import routing_deletions
+from multicast_harness._internal.ingest.live_commands import is_unmodelled
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host, PolicyRoute
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Bridge, Port, Settings, State
@@ -20,6 +20,11 @@ from multicast_harness._internal.site.host_settings.interfaces import (
 )
 from multicast_harness._internal.site.host_settings.options import translate
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
+from multicast_harness._internal.site.kernel_commands import (
+    Subject,
+    Verb,
+    parse_kernel_command,
+)
 from .links import VETH_PEER, LinkTable, ReplicaLink
 from .vswitch_table import VswitchPort, VswitchTable
 
@@ -49,12 +54,22 @@ class _TableBuilder:
         self._add_upper_vlans()
         for name in self._links.keys() & self._interfaces.keys():
             self._attach(name)
+        faults, neighbours = [], []
+        for fault in self._host.recorded.faults:
+            if fault.repair.interface not in {"", "lo", *self._links}:
+                continue
+            if fault.repair.subject not in {Subject.ROUTE, Subject.NEIGHBOUR}:
+                faults.append(fault)
+            elif fault.repair.subject is Subject.NEIGHBOUR and fault in self._host.faults:
+                # Other static entries are omitted, because the hosts have different MAC addresses in a lab.
+                neighbours.append(parse_kernel_command(fault.undo[0].argv).arguments)
         return LinkTable(
             links=self._links,
             routes=tuple(dict.fromkeys(self._routes())),
             setup=self._host.recorded.commands,
-            deletions=tuple(line for line in routing_deletions(self._host.files) if " rule " in line),
-            neighbours=tuple(entry for entry in self._host.stale_neighbours if entry[2] in self._links),
+            faults=tuple(faults),
+            repaired=tuple(fault for fault in faults if fault not in self._host.faults),
+            neighbours=tuple(neighbours),
             vswitch=self._vswitch(),
         )
 
@@ -136,14 +151,14 @@ class _TableBuilder:
         for policy_route in self._host.recorded.routes:
             if self._is_usable(policy_route) and not self._is_deleted(policy_route):
                 yield policy_route.arguments
+        for live in filter(is_unmodelled, self._host.live_commands):
+            if live.subject is Subject.ROUTE and live.verb is Verb.ADD:
+                yield live.arguments
 
     def _is_deleted(self, route: PolicyRoute) -> bool:
-        """Return whether a fix has deleted a recorded route with this type and destination."""
-        deletion = ["ip", "route", "del", *(word.removesuffix("/32") for word in route.arguments[:2])]
-        for line in routing_deletions(self._host.files):
-            if [word.removesuffix("/32") for word in line.split()[:5]] == deletion:
-                return True
-        return False
+        """Return whether a fix has deleted a recorded route."""
+        addition = parse_kernel_command(("ip", "route", "add", *route.arguments))
+        return any(live.reverts(addition) for live in self._host.live_commands)
 
     def _is_usable(self, route: PolicyRoute) -> bool:
         """Return whether the kernel accepts a recorded route in this version of the host."""

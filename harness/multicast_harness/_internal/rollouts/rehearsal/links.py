@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.ingest.site_network.hosts import WHOLE_HOST
+from multicast_harness._internal.ingest.site_network.hosts import WHOLE_HOST, RecordedFault
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.options import BOND_DELAYS
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
@@ -62,14 +62,16 @@ class LinkTable:
 
     ``links`` holds the kernel's interfaces, each after its parent. ``routes`` holds the arguments of the
     ``ip route`` commands. ``setup`` holds the commands that run once when an interface is first used, and
-    those that run once for the whole host under an empty name. ``deletions`` holds the commands with
-    which a fix has deleted recorded routing rules. ``neighbours`` holds the arguments of ``ip neighbour``.
+    those that run once for the whole host under an empty name. ``faults`` holds the recorded faults that
+    a fix corrects, and ``repaired`` those that it has corrected so far.
+    ``neighbours`` holds the arguments of ``ip neighbour``.
     """
 
     links: Mapping[str, ReplicaLink] = field(default_factory=dict)
     routes: tuple[tuple[str, ...], ...] = ()
     setup: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
-    deletions: tuple[str, ...] = ()
+    faults: tuple[RecordedFault, ...] = ()
+    repaired: tuple[RecordedFault, ...] = ()
     neighbours: tuple[tuple[str, ...], ...] = ()
     vswitch: VswitchTable = field(default_factory=VswitchTable)
 
@@ -107,9 +109,6 @@ class _Reconciler:
     def commands(self) -> Iterator[LinuxCommand]:
         if WHOLE_HOST not in self._old.setup:  # The commands for the whole host have not run yet.
             yield from self._new.setup.get(WHOLE_HOST, ())
-        if self._old.deletions != self._new.deletions:
-            yield from (command(*line.replace(" del ", " add ", 1).split()) for line in self._old.deletions)
-            yield from (command(*line.split()) for line in self._new.deletions)
         yield from self._removals()
 
         # Each stage covers all interfaces, so that a master exists before any port is attached to it.
@@ -132,6 +131,19 @@ class _Reconciler:
             yield command("ip", "route", "replace", *route)
         for entry in self._new.neighbours:
             yield command("ip", "neighbour", "replace", *entry)
+        yield from self._faults()
+
+    def _faults(self) -> Iterator[LinuxCommand]:
+        """Create the recorded faults, and then apply or revert their repairs."""
+        for fault in self._new.faults:
+            if fault not in self._old.faults:
+                yield from fault.setup
+        for fault in self._new.faults:
+            was_repaired, is_repaired = fault in self._old.repaired, fault in self._new.repaired
+            if is_repaired and not was_repaired:
+                yield command(*fault.repair.argv)
+            elif was_repaired and not is_repaired:
+                yield from fault.undo
 
     def _removals(self) -> Iterator[LinuxCommand]:
         """Delete the obsolete routes and interfaces, from the top down."""

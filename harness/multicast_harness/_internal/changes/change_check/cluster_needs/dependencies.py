@@ -22,10 +22,11 @@ from multicast_harness._internal.changes.needs.crossings import (
 from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
 from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLine, IgnoredLines
 from multicast_harness._internal.changes.needs.packets import denies_packet
-from multicast_harness._internal.changes.needs.returning_drops import returning_drops, scripted_drops
+from multicast_harness._internal.changes.needs.returning_faults import returning_faults
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.live_commands import is_unmodelled
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.switches import Switch
@@ -68,7 +69,7 @@ class LineDependencies:
     ) -> None:
         self._trace = trace
         self._old, self._sites, self._possible_ports = versions[0], sites, possible_ports
-        self._new = versions[-1]
+        self._new = versions[:2][-1]
         self._lines = IgnoredLines(versions, sites[0])
 
     def doubts(self, states: Iterable[SiteState]) -> list[Unverified]:
@@ -86,13 +87,9 @@ class LineDependencies:
                 findings.setdefault(key, finding)
             for switch_vlan, finding in self._untested_vlans(state):
                 findings.setdefault(switch_vlan, finding)
-        for file, number, need in scripted_drops(self._old, self._new, self._sites[0], self._trace):
-            reason = f"no file contains the rule that breaks {need}, so this script may add it again"
-            findings[file, number] = Unverified(file=file, line=number, reason=reason)
-        for file, number, need in returning_drops(self._old, self._new, self._trace):
-            reason = f"the firewall rule of a hook may break {need} again at the next boot or reload"
+        for file, number, reason in returning_faults(self._old, self._new, self._sites, self._trace):
             findings[file, number] = Unverified(file=file, line=number, reason=reason, needs_input=True)
-        return list(findings.values())
+        return [*findings.values(), *_untested_commands(self._new)]
 
     def crossed_lines(self, state: SiteState) -> list[Assumption]:
         """Return the assumptions about all ignored lines that the traffic of a state crosses."""
@@ -204,6 +201,16 @@ class LineDependencies:
             return assumption
         file, line = joined.locate(assumption.line)
         return replace(assumption, file=file, line=line)
+
+
+def _untested_commands(state: SiteState) -> Iterator[Unverified]:
+    """Yield the live commands whose effect only a lab shows, unless the state is that of a rehearsal."""
+    reason = "the model does not evaluate this command; use mcast rehearse"
+    for host in state.hosts.values():
+        for file in () if host.recorded.faults else host.files:
+            for number, command in enumerate(file.commands, 1):
+                if is_unmodelled(command):
+                    yield Unverified(file=file.name, line=number, text=str(command), reason=reason)
 
 
 def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from ipaddress import ip_network
 
 from multicast_harness._internal.health.comparison import Aspect, HealthPattern, Property
 from ..assessment import Assessment
@@ -47,12 +48,12 @@ def momentary_properties(
 
 
 def _misaddressed_links(state: SiteState) -> Iterator[tuple[str, str, int]]:
-    """Yield the node, the peer and the link of each wrong neighbour entry for a ring address."""
+    """Yield the node, the peer and the link of each wrong neighbour entry or route for one ring address."""
     for node, host in state.powered_hosts.items():
-        for stale, *_ in host.stale_neighbours:
+        for fault in host.faults:
             for peer, config in state.running.items():
                 for link, address in link_addresses(config, peer).items():
-                    if str(address) == stale:
+                    if address is not None and ip_network(address) == fault.repair.network:
                         yield node, peer, link
 
 

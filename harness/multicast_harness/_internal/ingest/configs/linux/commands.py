@@ -14,6 +14,7 @@ from itertools import pairwise
 
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.devices import Settings, StaticGroup, Tunnel, state
+from multicast_harness._internal.site.shell_lines import CONDITIONAL, QUIET, TEE, split_commands
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
 from .decisions import harmless_if, used_if
@@ -34,26 +35,14 @@ _HARMLESS = re.compile(
 These commands pause, print messages, configure DNS or unicast forwarding, or tune a network card's queues and
 offloads.
 """
-_CONDITIONAL = re.compile(
-    r"(?:^|[;&|(] ?)(?:\[|test|if|while|false)\s|\|\|(?! ?(?:\S*/)?(?:true|:|exit 0)(?!\w))"
-)
 _BARE_WORDS = frozenset({"up", "down", "nomaster"})
 """The keywords of ``ip link set`` and ``ifconfig`` that take no value."""
-_QUIET = re.compile(r"[0-9&]*>{1,2} ?/dev/null|2>&1")
 _HIDDEN_MESSAGE = re.compile(rf'(echo|printf|logger) "{HIDDEN}"$')
 """Matches a command whose message ``mcast collect`` has removed."""
-_TEE = re.compile(r"\| ?(?:sudo )?(?:/usr)?(?:/bin/)?tee (?:-a )?")
-_SEPARATOR = re.compile(r"[;&|]+")
 _KINDS = {"bridge": Kind.BRIDGE, "vlan": Kind.VLAN, "vxlan": Kind.VXLAN}
 _QUERIER_SETTINGS = {"igmp_version": "version", "query_interval": "interval"}
-_BEFORE = frozenset({"then", "sudo", "(", "{", "exec"})
-_SHELL = frozenset({"sh", "bash", "dash"})
 _EXPANSION = re.compile(r"[$*?`\[{]")
 """Matches the characters that trigger shell expansion."""
-_FIREWALL_HOOK = re.compile(r"\s*(?:pre-|post-)?up\s+(?:\S*/)?(?P<tool>ip6?tables)\s(?P<arguments>.*)")
-_STRICT_ARP_HOOK = re.compile(
-    r"\s*(?:pre-|post-)?up\s+(?:\S*/)?sysctl(?: -[qw]+)* net\.ipv4\.conf\.[\w/$-]+\.arp_ignore=1\s*"
-)
 _MAX_LENGTH = 4000
 
 
@@ -65,39 +54,11 @@ def parse_command_line(host: Host, command: str, interface: str) -> LineStatus:
     if len(command) > _MAX_LENGTH:
         return _unknown(host)
     command = _HIDDEN_MESSAGE.sub(r"\1", command)
-    text = _TEE.sub("> ", _QUIET.sub("", command))
+    text = TEE.sub("> ", QUIET.sub("", command))
     text = text.replace("${IFACE}", interface).replace("$IFACE", interface)
     text = text.replace('"', " ").replace("'", " ")
     fate = worst_status([_command(host, words) for words in split_commands(text)])
-    return _unknown(host) if fate is LineStatus.USED and _CONDITIONAL.search(text) else fate
-
-
-def parse_firewall_hook(text: str) -> list[str]:
-    """Return the words of a hook that only runs iptables once, or an empty list for any other line."""
-    hook = _FIREWALL_HOOK.fullmatch(text)
-    if hook is None or _EXPANSION.search(text) or _SEPARATOR.search(text):
-        return []
-    return [hook["tool"], *hook["arguments"].replace('"', " ").replace("'", " ").split()]
-
-
-def is_strict_arp_hook(text: str) -> bool:
-    """Return whether a hook only stops an interface from answering ARP for another interface's address."""
-    return _STRICT_ARP_HOOK.fullmatch(text) is not None
-
-
-def split_commands(text: str) -> list[list[str]]:
-    """Return the words of each command on a shell command line."""
-    return [words for part in _SEPARATOR.split(text) if (words := _words(part))]
-
-
-def _words(part: str) -> list[str]:
-    words = part.replace(">", " > ").split()
-    words = [word.strip("()") if len(word) > 1 else word for word in words if word not in {")", "}"}]
-    while words and (words[0] in _BEFORE or not words[0]):
-        words.pop(0)
-    if words and words[0].rpartition("/")[2] in _SHELL and words[1:2] == ["-c"]:
-        words = words[2:]
-    return words
+    return _unknown(host) if fate is LineStatus.USED and CONDITIONAL.search(text) else fate
 
 
 def _command(host: Host, words: Sequence[str]) -> LineStatus:

@@ -3,17 +3,22 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
-from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.ingest.site_network.hosts import Host, RecordedFault
 from multicast_harness._internal.site.host_files import HostFile
+from multicast_harness._internal.site.kernel_commands import (
+    Subject,
+    Verb,
+    parse_kernel_command,
+)
 from multicast_harness._internal.site.linux_commands import HANDLE
 from multicast_harness._internal.site.openings import parse_insertion
 from ..ordering.kernel_state import NetworkChange
 from .file_steps import Loading, file_instructions
-from .kernel_checks import kernel_checks
+from .kernel_checks import kernel_checks, lacks, shows
 from .model import Instructions
 
 _NOTE = (
@@ -24,10 +29,42 @@ _NOTE = (
 
 def live_network_instructions(old: Host, new: Host) -> Instructions | None:
     """Return the instructions for the live commands of either version, or None if both have the same."""
-    before, after = _find(old.files, LIVE_NETWORK), _find(new.files, LIVE_NETWORK)
+    before, after = _network_commands(old), _network_commands(new)
     if before.settings == after.settings:
         return None
-    return _instructions(new.name, before, after, list(kernel_checks(NetworkChange(before=old, after=new))))
+    checks = list(kernel_checks(NetworkChange(before=old, after=new)))
+    for fault in old.faults:
+        if fault not in new.faults:
+            checks += _repair_checks(fault)
+    return _instructions(new.name, before, after, checks)
+
+
+def _network_commands(host: Host) -> HostFile:
+    """Return the live commands of a host, with the undo commands of its recorded faults."""
+    file = _find(host.files, LIVE_NETWORK)
+    undo = list(file.undo)
+    for fault in reversed(host.recorded.faults):
+        if fault not in host.faults:
+            undo += map(str, fault.undo)
+    return replace(file, undo=tuple(undo))
+
+
+def _repair_checks(fault: RecordedFault) -> Iterator[str]:
+    """Yield the check that the kernel has a new sysctl value, or no longer has a faulty entry."""
+    repair, recorded = fault.repair, parse_kernel_command(fault.undo[0].argv)
+    device = shlex.quote(repair.interface)
+    if repair.subject is Subject.SYSCTL:
+        yield shows(repair.settings[repair.target], shlex.join(("cat", f"/proc/sys/{repair.target}")))
+    elif repair.subject is Subject.QDISC and "handle" in recorded.options:
+        yield lacks(f"{recorded.options['handle']} root", f"tc qdisc show dev {device}")
+    elif repair.subject is Subject.NEIGHBOUR and "nud" in recorded.options:
+        yield lacks(
+            recorded.options["nud"].upper(), f"ip neighbour show {repair.network} dev {device} nud all"
+        )
+    elif repair.subject is Subject.ROUTE and repair.kind != "unicast" and repair.network:
+        test = lacks if repair.verb is Verb.DELETE else shows
+        selector = f"exact {repair.network} table {shlex.quote(repair.table)}"
+        yield test(repair.kind, f"ip -{repair.network.version} route show {selector}")
 
 
 def live_firewall_instructions(node: str, old: Sequence[HostFile], new: Sequence[HostFile]) -> Instructions:
@@ -35,7 +72,11 @@ def live_firewall_instructions(node: str, old: Sequence[HostFile], new: Sequence
     before, after = (_with_deletions(_find(files, LIVE_FIREWALL)) for files in (old, new))
     if before.settings == after.settings:
         return Instructions()
-    checks = [line.replace(" -D ", " -C ", 1) for line in after.undo if " -D " in line]
+    checks = []
+    for line in after.settings:
+        command = parse_kernel_command(shlex.split(line))
+        if command.chain is not None and command.chain.tool != "nft":
+            checks.append(str(command.chain._replace(tool=command.argv[0]).xtables("-C", *command.arguments)))
     return _instructions(node, before, after, checks)
 
 

@@ -95,6 +95,8 @@ def _install_files(old: Host, new: Host, state: SiteState) -> Instructions:
     if obstacles:
         return replace(_by_hand(network_change), obstacles=tuple(obstacles))
 
+    if old.live_commands != new.live_commands and (network_change.needs_no_reload or not restarts.tools):
+        return file_instructions(new.name, file_changes, Loading(), Loading(), ())
     checks = list(kernel_checks(network_change))
     # The kernel's state may have to change although no file of a known tool does.
     if checks and not restarts.tools:
@@ -134,6 +136,8 @@ def _file_changes(old: Host, new: Host) -> tuple[list[FileChange], list[str]]:
             is_private = _PRIVATE_FILE.search(change.path)
             mode = PRIVATE_MODE if is_private else change.mode
             changes.append(replace(change, mode=mode))
+        elif NetworkChange(before=old, after=new).only_stores_live_values(change.path):
+            changes.append(change)
         elif change.path not in {HOSTS_FILE, LIVE_NETWORK}:
             obstacles.append(
                 f"{change.path} of {new.name} changes, but the runbook cannot activate this file"

@@ -5,23 +5,42 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
+from typing import NamedTuple
 
 from multicast_harness._internal.changes.change_check.line_diff import changed_settings
 from multicast_harness._internal.changes.needs.ignored_lines import stanza_of
-from multicast_harness._internal.ingest.configs.linux.firewall_hooks import RuleCommands, parse_last_rule
-from multicast_harness._internal.ingest.live_commands import reverts_hook
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
+from multicast_harness._internal.ingest.live_commands import is_covered
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
 from multicast_harness._internal.site.host_settings.options import ARP_MONITOR
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
+from multicast_harness._internal.site.kernel_commands import (
+    KernelCommand,
+    Subject,
+    Verb,
+)
+from multicast_harness._internal.site.startup_lines import (
+    is_sysctl_file,
+    parse_startup_file,
+)
 
 BOND_RESTART_DEFAULTS = {
     option: KERNEL_DEFAULTS["bond"][option] for option in ("lacp_rate", "xmit_hash_policy", "min_links")
 }
 """The options for which ifupdown2 takes a Linux bond down, as it does for its mode, with their defaults."""
 BOND_RESTART_OPTIONS = frozenset({"mode", *BOND_RESTART_DEFAULTS})
+
+
+class RuleCommands(NamedTuple):
+    """The commands that add, find and delete an iptables rule."""
+
+    add: str
+    check: str
+    delete: str
 
 
 @dataclass(frozen=True, eq=False)
@@ -92,7 +111,7 @@ class NetworkChange:
             is_route = any(route.line == setting.line.number for route in host.routes)
             if setting.is_used or is_route:
                 continue
-            if reverts_hook((*self.before.files, *self.after.files), setting.line.text):
+            if self._is_live_hook(host, setting.line):
                 continue
             if change.kind != "moved" and _hook_rule(host, setting.line):
                 continue
@@ -104,6 +123,39 @@ class NetworkChange:
             if interface is not None:
                 names.add(interface)
         return names
+
+    @property
+    def _live_commands(self) -> tuple[KernelCommand, ...]:
+        return (*self.before.live_commands, *self.after.live_commands)
+
+    def _is_live_hook(self, host: Host, line: Line) -> bool:
+        return is_covered(hooks_by_line(host.configuration).get(line.number), self._live_commands)
+
+    @cached_property
+    def needs_no_reload(self) -> bool:
+        """Whether the live commands already have the effect of every changed line."""
+        if not (self._live_commands and self.before.configuration and self.after.configuration):
+            return False
+        for change in changed_settings(self.before.configuration, self.after.configuration):
+            if not self._is_live_hook(
+                self.before if change.kind == "removed" else self.after, change.setting.line
+            ):
+                return False
+        return True
+
+    def only_stores_live_values(self, path: str) -> bool:
+        """Return whether a path is that of a sysctl file in which only the live commands' settings differ."""
+        targets = {command.target for command in self._live_commands if command.subject is Subject.SYSCTL}
+        if not targets or not is_sysctl_file(path):
+            return False
+        versions = []
+        for host in (self.before, self.after):
+            text = next((file.text for file in host.files if file.path == path), "")
+            own = {
+                line.number for line in parse_startup_file(path, text) if line.commands[0].target in targets
+            }
+            versions.append([line for number, line in enumerate(text.splitlines(), 1) if number not in own])
+        return versions[0] == versions[1]
 
     def hook_rules(self, kind: str) -> list[RuleCommands]:
         """Return the rules of the "added" or "removed" hooks that need no restart."""
@@ -171,9 +223,25 @@ class NetworkChange:
 
 
 def _hook_rule(host: Host, line: Line) -> RuleCommands | None:
-    assert host.configuration is not None
-    later = (other.text for other in host.configuration.ledger.lines if other.number > line.number)
-    return parse_last_rule(line.text, later)
+    """Return the commands for a hook that only adds an iptables rule, or None for any other line.
+
+    The result is also None if a later hook changes the firewall, because the order of the rules matters.
+    """
+    hooks = hooks_by_line(host.configuration)
+    command = hooks[line.number].only_command if line.number in hooks else None
+    if command is None or command.chain is None or command.verb not in {Verb.ADD, Verb.INSERT}:
+        return None
+    if (
+        command.argv[0] not in {"iptables", "ip6tables"}
+        or redact_rules(line.text) != line.text
+        or HIDDEN in line.text
+    ):
+        return None
+    for number, hook in hooks.items():
+        if number > line.number and any(later.subject is Subject.FIREWALL for later in hook.commands):
+            return None
+    check, delete = (str(command.chain.xtables(option, *command.arguments)) for option in ("-C", "-D"))
+    return RuleCommands(add=str(command), check=check, delete=delete)
 
 
 def _fixed_attributes(interface: ActiveInterface) -> tuple[object, ...]:

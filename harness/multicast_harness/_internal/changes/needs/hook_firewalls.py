@@ -1,0 +1,143 @@
+"""Evaluate the packets for which a change opens a firewall, after the hooks of the host have run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from ipaddress import IPv4Address
+from typing import NamedTuple
+
+from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
+from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
+from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, chain_results
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet
+from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, TooManyRulesError
+from multicast_harness._internal.plan.types.devices import FirewallCommand
+from multicast_harness._internal.site.host_files import StartupCommand
+from multicast_harness._internal.site.kernel_commands import Subject, Verb
+from multicast_harness._internal.site.linux_commands import LinuxCommand, firewall_call
+from .crossings import RouteSource
+from .hops import HostHop
+from .membership_filters import membership_messages
+from .state import SiteState
+
+
+class HostFlow(NamedTuple):
+    """A packet that a host with the addresses ``own`` sends, receives or bridges."""
+
+    direction: Direction
+    packet: Packet
+    own: tuple[OwnAddress, ...] = ()
+    is_bridged: bool = False
+
+
+class HookedFirewall:
+    """The firewall that results if the hooks of a host run after the commands in ``start``."""
+
+    def __init__(self, start: Sequence[FirewallCommand], startup: Iterable[StartupCommand] = ()) -> None:
+        self._start = start
+        self._hooks = [entry for entry in startup if _hook_calls(entry)]
+        self._loaded: dict[int, tuple[Ruleset, tuple[str, ...]]] = {}
+
+    def passes(self, flow: HostFlow) -> bool:
+        """Return whether a packet certainly passes after all hooks."""
+        return self._passes_after(len(self._hooks), flow)
+
+    def dropping_hooks(self, flows: Mapping[HostFlow, str]) -> Iterator[tuple[StartupCommand, str]]:
+        """Yield each hook after which a packet no longer passes, with the need of that packet."""
+        if not self._hooks:
+            return
+        for flow, need in flows.items():
+            if self.passes(flow):
+                continue
+            for count in reversed(range(len(self._hooks))):
+                if self._passes_after(count, flow):
+                    yield self._hooks[count], need
+                    break
+            else:  # The start itself is undecided, so it may hide the effect of a hook.
+                if self._start:
+                    inserting = [hook for hook in self._hooks if hook.command.verb is Verb.INSERT]
+                    yield from HookedFirewall((), inserting).dropping_hooks({flow: need})
+        if self._load(len(self._hooks))[1] != self._load(0)[1]:
+            for count, hook in enumerate(self._hooks):
+                is_evaluated = self._load(count + 1)[1] == self._load(count)[1]
+                if hook.command.drops and not is_evaluated:
+                    yield hook, next(iter(flows.values()))
+
+    def _load(self, count: int) -> tuple[Ruleset, tuple[str, ...]]:
+        """Return the rules and the errors after the first ``count`` hooks."""
+        if count not in self._loaded:
+            commands = list(self._start)
+            for hook in self._hooks[:count]:
+                commands += _hook_calls(hook)
+            self._loaded[count] = load_ruleset(commands)
+        return self._loaded[count]
+
+    def _passes_after(self, count: int, flow: HostFlow) -> bool:
+        context = FlowContext(own=flow.own, is_bridged=flow.is_bridged)
+        try:
+            results = chain_results(self._load(count)[0], flow.packet, flow.direction, context)
+        except TooManyRulesError:
+            return False
+        return all(result.drop is None for result in results)
+
+
+def _hook_calls(hook: StartupCommand) -> list[FirewallCommand]:
+    """Return a hook's command for the IP firewall, unless it opens that firewall only under a condition."""
+    command = hook.command
+    if command.subject is not Subject.FIREWALL or command.verb is Verb.LOAD:
+        return []
+    if not hook.line.is_certain and (command.target == "ACCEPT" or command.verb is Verb.DELETE):
+        return []
+    argv = tuple(word for word in command.argv if word not in {"--echo", "--handle"})
+    return _calls([LinuxCommand(argv)])
+
+
+def _calls(commands: Iterable[LinuxCommand]) -> list[FirewallCommand]:
+    calls = filter(None, map(firewall_call, commands))
+    return [FirewallCommand(tool=tool, arguments=arguments, text=text) for tool, arguments, text in calls]
+
+
+def loaded_rules(firewall: NodeFirewall | None) -> list[FirewallCommand]:
+    """Return the commands that load the present rules of a host."""
+    return [] if firewall is None else _calls(firewall.commands)
+
+
+def opened_packets(old: SiteState, new: SiteState, name: str, trace: RouteSource) -> dict[HostFlow, str]:
+    """Return the packets that only the old firewall of a host drops, each with the title of its need."""
+    before, after = old.firewall(name), new.firewall(name)
+    if before is None or before is after:
+        return {}
+    old_rules, new_rules = HookedFirewall(loaded_rules(before)), HookedFirewall(loaded_rules(after))
+    opened: dict[HostFlow, str] = {}
+    for flow, need in _flows(new, new.hosts[name], trace):
+        if flow.is_bridged:
+            is_opened = new_rules.passes(flow) and not old_rules.passes(flow)
+        else:
+            passes = after is None or after.decide(flow.direction, flow.packet).passes
+            is_opened = bool(passes) and not before.decide(flow.direction, flow.packet).passes
+        if is_opened:
+            opened.setdefault(flow, need)
+    return opened
+
+
+def _flows(state: SiteState, host: Host, trace: RouteSource) -> Iterator[tuple[HostFlow, str]]:
+    """Yield the packets of the needs at a host, with the queries and reports on which they depend."""
+    own = tuple(address.value for address in host.addresses)
+    # Only a hypervisor, or a bridge with several uplinks, forwards the packets of other nodes.
+    is_transit = any(len({path.uplink for path in paths}) > 1 for paths in host.exits.values())
+    bridges = list(host.device.bridges) if is_transit or host.name not in state.files else []
+    for need, _, route in trace(state):
+        direction = Direction.OUT if host.find(route.packet.source) else Direction.IN
+        names = {
+            hop.layers[0] for hop in route.hops if isinstance(hop, HostHop) and hop.card.host == host.name
+        }
+        for name in sorted(names or bridges):
+            packet = replace(route.packet, interface=name)
+            yield HostFlow(direction, packet, own, is_bridged=not names), need.title
+        group = route.packet.destination
+        for address in host.addresses if group.is_multicast else ():
+            if address.interface in names and address.value.version == group.version:
+                for message in membership_messages(address, group, (route.packet.source, IPv4Address(0))):
+                    yield HostFlow(*message, own), need.title

@@ -1,0 +1,125 @@
+"""Find the hooks, scripts and sysctl files that may recreate a fault which a change removes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS, parse_boot_scripts
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.edited_archives import boot_commands
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.host_files import StartupCommand
+from multicast_harness._internal.site.kernel_commands import KernelCommand, Subject, Verb
+from .crossings import RouteSource
+from .evidence import is_same_host
+from .hook_firewalls import HookedFirewall, loaded_rules, opened_packets
+from .state import SiteState
+
+_PLAIN_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
+_OF_STOCK_SCRIPTS = frozenset({Subject.LINK, Subject.ADDRESS, Subject.VLAN, Subject.UNKNOWN})
+"""The state that the scripts of the network tool and of the guests change on an ordinary host."""
+_WHEN = "at the next boot or reload"
+
+
+class ReturningFault(NamedTuple):
+    """A line that may recreate a fault."""
+
+    file: str
+    line: int
+    reason: str
+
+
+def returning_faults(
+    old: SiteState, new: SiteState, sites: Sequence[Site], trace: RouteSource
+) -> Iterator[ReturningFault]:
+    """Yield the lines of all hosts. ``sites`` begins with OLD and NEW."""
+    for name in sorted(old.hosts.keys() & new.hosts.keys()):
+        host = _HostChange(name, old, new, sites)
+        yield from host.reverted_commands()
+        yield from host.closed_openings(trace)
+
+
+class _HostChange:
+    """The commands that two versions of a host run at boot."""
+
+    def __init__(self, name: str, old: SiteState, new: SiteState, sites: Sequence[Site]) -> None:
+        self._name, self._old, self._new, self._sites = name, old, new, sites
+        self._before, self._after = old.hosts[name].startup_commands, new.hosts[name].startup_commands
+
+    def reverted_commands(self) -> Iterator[ReturningFault]:
+        """Yield the lines that may revert a live command."""
+        for live in self._new.hosts[self._name].live_commands:
+            if origin := _last_opponent(live, self._after):
+                reason = f"this line may revert `{live}` {_WHEN}"
+                yield ReturningFault(origin.file.name, origin.line.number, reason)
+            elif _last_opponent(live, self._before) is None:
+                yield from self._scripts(live.subject, f"the state that `{live}` corrects")
+
+    def closed_openings(self, trace: RouteSource) -> Iterator[ReturningFault]:
+        """Yield the lines that may drop the traffic for which the change opens the firewall."""
+        if not self._after and not self._sites[0].inputs.kernel_state:
+            return
+        opened = opened_packets(self._old, self._new, self._name, trace)
+        if not opened:
+            return
+        files, old_members = self._old.firewalls.get(self._name), self._members(self._sites[0])
+        boots_from_files = bool(old_members) and files is not None and files.tool in _PLAIN_TOOLS
+        starts = [loaded_rules(self._new.firewall(self._name))]
+        if boots_from_files:
+            starts.append(list(boot_commands(self._members(self._sites[1]))))
+        for start in starts:
+            for hook, need in HookedFirewall(start, self._after).dropping_hooks(opened):
+                reason = f"the firewall rule of a hook may break {need} again {_WHEN}"
+                yield ReturningFault(hook.file.name, hook.line.number, reason)
+        if boots_from_files:
+            booted = HookedFirewall(list(boot_commands(old_members)), self._before)
+            unexplained = [need for flow, need in opened.items() if booted.passes(flow)]
+            if unexplained:
+                yield from self._scripts(Subject.FIREWALL, f"the rule that breaks {unexplained[0]}")
+
+    def _members(self, site: Site) -> list[Member]:
+        files = {}
+        for member in (*all_files(site.inputs), *site.edited_rule_files):
+            if member.snapshot and is_same_host(member.host, self._name, site):
+                files[member.path] = member
+        return list(files.values())
+
+    def _scripts(self, subject: Subject, fault: str) -> Iterator[ReturningFault]:
+        """Yield the scripts and the uncollected files that may change one kind of state."""
+        site, summary = self._sites[0], {}
+        for member in site.inputs.kernel_state:
+            if member.item == BOOT_SCRIPTS and is_same_host(member.host, self._name, site):
+                summary = parse_boot_scripts(member.text())
+                for row, ((path, number), subjects) in enumerate(summary.items(), 1):
+                    if not number and subject in subjects - _OF_STOCK_SCRIPTS:
+                        reason = f"no file contains {fault}, so {path} may create it again"
+                        yield ReturningFault(member.name, row, reason)
+
+        # The summary refers to the lines of OLD.
+        effects: dict[KernelCommand, set[Subject]] = {}
+        for file, line, command in self._before:
+            effects.setdefault(command, set()).update(
+                summary.get((file.path, line.number), {command.subject})
+            )
+        collected = {member.path for member in self._members(site) if member.path}
+        for file, line, command in self._after:
+            loads_other_file = command.verb is Verb.LOAD and command.target not in collected
+            is_opaque = loads_other_file or command.subject is Subject.UNKNOWN
+            if is_opaque and effects.get(command, {command.subject}) & {subject, Subject.UNKNOWN}:
+                reason = f"no file contains {fault}, so this hook may create it again"
+                yield ReturningFault(file.name, line.number, reason)
+
+
+def _last_opponent(live: KernelCommand, startup: Sequence[StartupCommand]) -> StartupCommand | None:
+    """Return the last command that a live command reverts or bypasses, unless a later line does so too."""
+    for entry in reversed(startup):
+        if live.reverts(entry.command):
+            return entry
+        is_repetition = live.is_same_entry(entry.command) and live.verb is entry.command.verb
+        if is_repetition and entry.line.is_certain:
+            return None
+        if live.bypasses(entry.command):
+            return entry
+    return None

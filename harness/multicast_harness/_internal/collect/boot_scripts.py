@@ -1,0 +1,78 @@
+"""Summarise the scripts that a node runs at boot, because they may recreate a fault.
+
+A script can contain secrets anywhere, so the archive stores only the kinds of network state that it changes.
+Each line of the summary has a path, a line number and these kinds. The number is 0 for a whole file.
+"""
+
+from __future__ import annotations
+
+import glob
+import re
+from collections.abc import Iterable, Iterator
+
+from ..site.kernel_commands import KernelCommand, Subject, Verb, parse_shell_line
+from ..site.shell_lines import without_comment
+from ..site.startup_lines import parse_startup_file
+from .items import Ask, Item, read_request
+
+BOOT_SCRIPTS = "state/boot-scripts.txt"
+_HOOK_FILES = ("/etc/network/interfaces", "/etc/network/interfaces.d/*")
+_OTHER_FILES = ("/etc/rc.local", "/etc/network/if-*up.d/*", "/etc/systemd/system/*.service")
+_SCRIPT_PATH = re.compile(r"/(?:etc|usr/local|opt|root|srv|home)(?:/\w[\w.-]*)+")
+_SHELL_SCRIPT = re.compile(r"#! ?\S*(?:/|env )(?:ba|da)?sh\b")
+_UNIT_COMMAND = re.compile(r"^ExecStart(?:Pre|Post)?=[-+!]*(.*)", re.MULTILINE)
+_SUMMARY = re.compile(r"^(\S+) (\d{1,9}):(.*)", re.MULTILINE)
+
+_Place = tuple[str, int]
+
+
+def collect_boot_scripts(ask: Ask) -> Item:
+    """Return the summary of the hooks that call a script, and of the local scripts and units."""
+    callers: dict[_Place, list[KernelCommand]] = {}
+    for path, text in _read(ask, _HOOK_FILES).items():
+        for line in parse_startup_file(path, text):
+            if any(command.subject is Subject.UNKNOWN for command in line.commands):
+                callers[path, line.number] = list(line.commands)
+    for path, text in _read(ask, _OTHER_FILES).items():
+        is_unit = path.endswith(".service")
+        callers[path, 0] = list(_commands("\n".join(_UNIT_COMMAND.findall(text)) if is_unit else text))
+
+    paths: set[str] = set()
+    for commands in callers.values():
+        paths.update(command.target for command in commands if command.verb is not Verb.LOAD)
+    scripts = _read(ask, map(glob.escape, sorted(filter(_SCRIPT_PATH.fullmatch, paths))))
+    lines = []
+    for (path, number), commands in callers.items():
+        subjects: set[Subject] = set()
+        for command in commands:
+            script = scripts.get(command.target, "")
+            called = _commands(script) if _SHELL_SCRIPT.match(script) else [command]
+            subjects.update(each.subject for each in called)
+        if number or subjects - {Subject.UNKNOWN}:
+            lines.append(" ".join((path, f"{number}:", *sorted(subjects))) + "\n")
+    return Item(path=BOOT_SCRIPTS, status="ok", text="".join(lines))
+
+
+def parse_boot_scripts(text: str) -> dict[_Place, set[Subject]]:
+    """Return the kinds of state in a summary, by the path and the line number."""
+    known = {subject.value: subject for subject in Subject}
+    summary = {}
+    for path, number, words in _SUMMARY.findall(text):
+        summary[path, int(number)] = {known.get(word, Subject.UNKNOWN) for word in words.split()}
+    return summary
+
+
+def _read(ask: Ask, patterns: Iterable[str]) -> dict[str, str]:
+    """Return the texts of the matching files that could be read completely."""
+    requests = [read_request(pattern) for pattern in patterns]
+    texts = {}
+    for reply in ask(requests) if requests else ():
+        for path, file in reply.get("files", {}).items():
+            if file["status"] == "ok":
+                texts[path] = file.get("text", "")
+    return texts
+
+
+def _commands(script: str) -> Iterator[KernelCommand]:
+    for line in script.replace("\\\n", " ").split("\n"):
+        yield from parse_shell_line(without_comment(line))
