@@ -2,6 +2,7 @@
 
 from fnmatch import fnmatch
 
+import pytest
 from multicast_harness._internal.collect.boot_scripts import collect_boot_scripts
 from multicast_harness._internal.secrets import HIDDEN, redact_file
 
@@ -19,7 +20,7 @@ def summarise(files):
     return collect_boot_scripts(ask).text
 
 
-multicast_harness._internal.pytest.mark.parametrize(
+@pytest.mark.parametrize(
     ("script", "subjects"),
     [
         ('set -e\nip link set "$1" txqueuelen 5000 # iptables\nethtool -K $1 gro off', []),
@@ -30,8 +31,6 @@ multicast_harness._internal.pytest.mark.parametrize(
         ("$IPT -P INPUT DROP", ["unknown"]),
     ],
 )
-
-
 def test_summary_lists_the_state_that_the_script_of_a_hook_changes(script, subjects):
     files = {"/etc/network/interfaces": f" post-up {SCRIPT} hunter2\n", SCRIPT: f"#!/bin/sh\n{script}\n"}
     assert summarise(files).split() == ["/etc/network/interfaces", "1:", *subjects]

@@ -92,11 +92,11 @@ def _with_live_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
         listing = find_changed_listing((m for m in new.inputs.members if m.host == file.host), command)
         if listing is None:
             raise InputFileError(f"{file.name}:{number}: no archive lists this chain; write the fix again")
+        tables = _tables(new, next(member for member in new.inputs.members if member.name == listing.name))
         changed = replace(listing, name=f"{file.name}[rules after line {number}]")
         new = replace(new, file_keys={**new.file_keys, changed.name: file_key(new, listing.name)})
         new = _without(new, {listing.name}, added=[changed])
         if not command.startswith("nft "):
-            tables = _tables(new, changed)
             old, new = _without_nft_view(old, file.host, tables), _without_nft_view(new, file.host, tables)
     return old, new
 

@@ -129,6 +129,11 @@ class KernelCommand:
         return _network(self.target, self.argv)
 
     @property
+    def has_variable(self) -> bool:
+        """Whether the shell replaces a part of the command."""
+        return any("$" in word or "`" in word for word in self.argv)
+
+    @property
     def drops(self) -> bool:
         """Whether the command adds a firewall rule or a policy that drops packets."""
         return self.chain is not None and self.verb is not Verb.DELETE and self.target in {"DROP", "REJECT"}
@@ -369,6 +374,7 @@ def _xtables(command: KernelCommand, tool: str) -> KernelCommand:
         subject=Subject.FIREWALL,
         verb=_XTABLES_VERBS[words[start]],
         target=options.get("-j") or options.get("--jump") or words[-1],
+        options=options,
         arguments=tuple(rule),
         chain=ChainAddress(tool, "", table, words[start + 1]),
     )

@@ -90,6 +90,10 @@ def _hook_calls(hook: StartupCommand) -> list[FirewallCommand]:
         return []
     if not hook.line.is_certain and (command.target == "ACCEPT" or command.verb is Verb.DELETE):
         return []
+    if command.drops and command.has_variable and command.chain is not None:
+        # The rule may match any packet.
+        insertion, _ = command.chain.insert_rule("drop" if command.chain.tool == "nft" else "-j DROP")
+        command = replace(command, argv=insertion.argv)
     argv = tuple(word for word in command.argv if word not in {"--echo", "--handle"})
     return _calls([LinuxCommand(argv)])
 

@@ -144,8 +144,8 @@ class Tracer:
         try:
             _check_protection(forward_path)
             _check_protection(return_path)
-            self._check_faults(sender, forward_path, connection.destination)
-            self._check_faults(receiver, return_path, forward_path.source)
+            self._check_faults(sender, forward_path, connection.destination, connection.protocol)
+            self._check_faults(receiver, return_path, forward_path.source, connection.protocol)
             outcome = evaluate(connection, forward_path, return_path)
         except _Undeliverable as failure:
             outcome = failure.outcome
@@ -180,8 +180,8 @@ class Tracer:
             return replace(worse, needs_tracking=True)
         return worse
 
-    def _check_faults(self, host: str, path: _Path, peer: Address) -> None:
-        if fault := self._hosts[host].blocking_fault(path.interfaces[0], peer):
+    def _check_faults(self, host: str, path: _Path, peer: Address, protocol: int) -> None:
+        if fault := self._hosts[host].blocking_fault(path.interfaces[0], peer, is_udp=protocol == UDP):
             raise _Undeliverable(f"{host} has the fault that `{fault.repair}` corrects")
 
     def _drops_request(self, receiver: str, path: _Path, request: Packet) -> bool:

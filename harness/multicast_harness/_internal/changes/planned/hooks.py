@@ -122,7 +122,7 @@ def _compare(
 
 def _rule(command: KernelCommand, version: int) -> FirewallRule | None:
     """Return the rule that a command adds to any chain, or None if it cannot be evaluated by itself."""
-    if command.chain is None or command.verb is Verb.OTHER:
+    if command.chain is None or command.verb is Verb.OTHER or command.has_variable:
         return None
     if command.chain.tool == "nft":
         rule = " ".join(command.arguments)

@@ -276,10 +276,12 @@ class Host:
         """The recorded faults that this version still has."""
         return [fault for fault in self.recorded.faults if fault.repair not in self.live_commands]
 
-    def blocking_fault(self, interface: str, peer: Address) -> RecordedFault | None:
+    def blocking_fault(self, interface: str, peer: Address, *, is_udp: bool) -> RecordedFault | None:
         """Return a fault that is predicted to block the packets from an interface to a peer, or None."""
         for fault in self.faults:
             repair = fault.repair
+            if repair.options.get("--ip-proto") == "udp" and not is_udp:
+                continue
             layers = [layer.name for layer in self.device.network.stack(self.tracer.interfaces[interface])]
             is_on_path = repair.interface in {"", *layers} or repair.subject is Subject.ROUTE
             hop = self.next_hop(peer) if repair.subject is Subject.NEIGHBOUR else None

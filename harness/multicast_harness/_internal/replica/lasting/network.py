@@ -204,7 +204,8 @@ def _at_boot(node: RecordedNode, change: DeviceChange) -> LastingChange:
     names = [link.name for link, _ in node.host.cluster_addresses]
     interface = names[0] if names else "the cluster's interface"
     hooks = [f"post-up {command} || true" for command in change.commands]
-    return _in_files(node, f"run these commands when {interface} comes up", lines=hooks)
+    action = change.summary or "run these commands"
+    return _in_files(node, f"{action} when {interface} comes up", lines=hooks)
 
 
 def _configured(device: Device, interface: str) -> HostInterface:

@@ -88,9 +88,10 @@ def _hook_rules(change: NetworkChange) -> Iterator[str]:
     """Yield the commands that add and delete the firewall rules of the changed hooks."""
     added, removed = change.hook_rules("added"), change.hook_rules("removed")
     for rule in added:
-        yield f"{rule.check} 2>/dev/null || {rule.add}"
+        yield f"{rule.check} 2>/dev/null || {rule.add}" if rule.check else rule.add
     for rule in removed:
-        if all(rule.check != other.check for other in added):  # Otherwise, the hook has only moved.
+        has_moved = any(rule.check == other.check for other in added)
+        if rule.delete and not has_moved:
             yield f"{rule.delete} {_IF_PRESENT}"
 
 

@@ -104,7 +104,7 @@ class DaemonRequirement:
 
 @dataclass(frozen=True, slots=True)
 class ReadBackRequirement:
-    """A file, setting or service that the step itself sets, so that the device only needs to have power."""
+    """A file, setting or service that the step itself sets, and that must still be in place afterwards."""
 
 
 READ_BACK = ReadBackRequirement()

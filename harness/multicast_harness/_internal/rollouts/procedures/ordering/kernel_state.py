@@ -36,11 +36,11 @@ BOND_RESTART_OPTIONS = frozenset({"mode", *BOND_RESTART_DEFAULTS})
 
 
 class RuleCommands(NamedTuple):
-    """The commands that add, find and delete an iptables rule."""
+    """The commands that add, find and delete a rule. nft cannot find or delete a rule by its text."""
 
     add: str
-    check: str
-    delete: str
+    check: str = ""
+    delete: str = ""
 
 
 @dataclass(frozen=True, eq=False)
@@ -113,7 +113,7 @@ class NetworkChange:
                 continue
             if self._is_live_hook(host, setting.line):
                 continue
-            if change.kind != "moved" and _hook_rule(host, setting.line):
+            if change.kind != "moved" and _hook_rule(host, setting.line, change.kind):
                 continue
             if setting.subjects:
                 names.add(setting.subjects[0])
@@ -166,7 +166,7 @@ class NetworkChange:
         assert host.configuration is not None
         for change in changed_settings(self.before.configuration, self.after.configuration):
             line = change.setting.line
-            rule = _hook_rule(host, line) if change.kind == kind else None
+            rule = _hook_rule(host, line, kind) if change.kind == kind else None
             if rule is not None and stanza_of(host.configuration, line) in active:
                 rules.append(rule)
         return rules
@@ -222,24 +222,25 @@ class NetworkChange:
         return False
 
 
-def _hook_rule(host: Host, line: Line) -> RuleCommands | None:
-    """Return the commands for a hook that only adds an iptables rule, or None for any other line.
+def _hook_rule(host: Host, line: Line, kind: str) -> RuleCommands | None:
+    """Return the commands for an "added" or "removed" hook that only adds a firewall rule, or else None.
 
-    The result is also None if a later hook changes the firewall, because the order of the rules matters.
+    The result is also None if the rule could block other traffic unless it precedes that of a later hook.
     """
     hooks = hooks_by_line(host.configuration)
     command = hooks[line.number].only_command if line.number in hooks else None
     if command is None or command.chain is None or command.verb not in {Verb.ADD, Verb.INSERT}:
         return None
-    if (
-        command.argv[0] not in {"iptables", "ip6tables"}
-        or redact_rules(line.text) != line.text
-        or HIDDEN in line.text
-    ):
+    may_have_secret = HIDDEN in redact_rules(line.text)
+    if command.argv[0] not in {"iptables", "ip6tables", "nft"} or may_have_secret:
         return None
-    for number, hook in hooks.items():
-        if number > line.number and any(later.subject is Subject.FIREWALL for later in hook.commands):
-            return None
+    is_exception = command.verb is Verb.INSERT and command.target == "ACCEPT"
+    if kind == "added" and not is_exception:
+        for number, hook in hooks.items():
+            if number > line.number and any(later.subject is Subject.FIREWALL for later in hook.commands):
+                return None
+    if command.chain.tool == "nft":
+        return RuleCommands(add=str(command))
     check, delete = (str(command.chain.xtables(option, *command.arguments)) for option in ("-C", "-D"))
     return RuleCommands(add=str(command), check=check, delete=delete)
 
