@@ -232,6 +232,8 @@ def parse_kernel_command(words: Sequence[str]) -> KernelCommand:
         command = replace(command, subject=Subject.FIREWALL, verb=Verb.LOAD)
     elif program == "sysctl" and len(assignments := list(_sysctls(words[1:]))) == 1:
         command = assignments[0]
+    elif program == "ethtool" and not {"-s", "--change", "-N", "-U"}.isdisjoint(words):
+        command = replace(command, subject=Subject.LINK)  # It changes the speed, or filters frames.
     elif _WITHOUT_EFFECT.fullmatch(program):
         command = _redirection(command) if ">" in words[:-1] else replace(command, subject=Subject.NONE)
     else:

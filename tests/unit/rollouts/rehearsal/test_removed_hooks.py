@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.changes.needs.ignored_lines import is_strict_arp
+from multicast_harness._internal.changes.needs.hook_effects import keeps_paths
 from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
 from multicast_harness._internal.ingest.site_network.hosts import RecordedFault, RecordedState
 from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
@@ -49,7 +49,7 @@ def test_removed_route_hook_is_applied_unless_it_has_another_command(rest, is_ap
 @pytest.mark.parametrize("value", ["1", "2", "8", "1; tune"])
 def test_only_the_first_level_of_arp_ignore_counts_as_strict_arp(value):
     (hook,) = parse_startup_file("", f" post-up sysctl -qw net.ipv4.conf.eno1.arp_ignore={value}")
-    assert is_strict_arp(hook.only_command) is (value == "1")
+    assert keeps_paths(hook.only_command) is (value == "1")
 
 
 def test_replica_has_a_neighbour_entry_until_the_fix_deletes_it():
@@ -66,3 +66,11 @@ def test_replica_has_a_neighbour_entry_until_the_fix_deletes_it():
     old, new = host_table(before, ()), host_table(after, ())
     assert [command.argv[:3] for command in reconcile(old, new)] == [("ip", "neighbour", "flush")]
     assert list(map(str, reconcile(new, old))) == [addition]
+
+
+def test_added_nft_exception_runs_without_a_restart():
+    drop, accept = (
+        f"nft insert rule inet filter input udp dport 5405 {verdict}" for verdict in ("drop", "accept")
+    )
+    change = NetworkChange(before=host(drop), after=host(drop, accept))
+    assert (change.opaque, [rule.add for rule in change.hook_rules("added")]) == (set(), [accept])

@@ -34,6 +34,7 @@ from multicast_harness._internal.site.kernel_commands import (
     KernelCommand,
 )
 from .evidence import has_settled_hooks
+from .hook_effects import hook_effects, keeps_paths
 from .state import SiteState
 
 _SELECTORS = {
@@ -79,7 +80,9 @@ class IgnoredLines:
             for name, host in state.hosts.items():
                 if host.configuration is not None:
                     has_zones = _has_firewalld_files(state, name)
-                    lines = list(_host_lines(host.configuration, has_zones=has_zones))
+                    effects = hook_effects(versions[0].hosts.get(name, host), old)
+                    inert = {command for command, subjects in effects.items() if not subjects}
+                    lines = list(_host_lines(host.configuration, inert, has_zones=has_zones))
                     if lines and has_settled_hooks(name, old):
                         lines = [_limited_to_stanza(line, host.configuration) for line in lines]
                     self._by_file.setdefault(id(host.configuration), lines)
@@ -156,8 +159,13 @@ def _routed_filters(configuration: Configuration, listed: Sequence[Assumption]) 
             )
 
 
-def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[IgnoredLine]:
-    """Yield the ignored lines of a host. ``has_zones`` is true if its firewalld zones are in the input."""
+def _host_lines(
+    configuration: Configuration, inert: set[KernelCommand], *, has_zones: bool
+) -> Iterator[IgnoredLine]:
+    """Yield the ignored lines of a host. ``has_zones`` is true if its firewalld zones are in the input.
+
+    ``inert`` holds the calls of the scripts that change no network state.
+    """
     hooks = hooks_by_line(configuration)
     for line, assumption in unparsed_lines(configuration.ledger):
         command = hooks[line.number].only_command if line.number in hooks else None
@@ -166,8 +174,9 @@ def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[Ig
             continue
         if line.number in configuration.device.rejected:
             continue  # The route lookup evaluates this line.
-        if is_strict_arp(command):
-            continue  # A traced path always ends at the interface that has the address.
+        commands = hooks[line.number].commands if line.number in hooks else ()
+        if keeps_paths(command) or (commands and inert.issuperset(commands)):
+            continue
         rules = [option_effects.rule_for(clause.text) for clause in configuration.ledger.clauses(line)]
         if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
             continue  # Such a setting cannot remove a path.
@@ -205,13 +214,6 @@ def stanza_of(configuration: Configuration, line: Line) -> str | None:
             interfaces = ledger.subjects(earlier)
             return interfaces[0] if interfaces else None
     return None
-
-
-def is_strict_arp(command: KernelCommand | None) -> bool:
-    """Return whether a command only stops an interface from answering ARP for another interface's address."""
-    if command is None or not command.target.endswith("/arp_ignore"):
-        return False
-    return command.settings.get(command.target) == "1"
 
 
 def _hook_ruleset(command: KernelCommand | None) -> Ruleset | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS, parse_boot_scripts
+from multicast_harness._internal.collect.boot_scripts import parse_boot_scripts
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.edited_archives import boot_commands
@@ -14,6 +14,7 @@ from multicast_harness._internal.site.host_files import StartupCommand
 from multicast_harness._internal.site.kernel_commands import KernelCommand, Subject, Verb
 from .crossings import RouteSource
 from .evidence import is_same_host
+from .hook_effects import hook_effects, script_summaries
 from .hook_firewalls import HookedFirewall, loaded_rules, opened_packets
 from .state import SiteState
 
@@ -88,21 +89,14 @@ class _HostChange:
 
     def _scripts(self, subject: Subject, fault: str) -> Iterator[ReturningFault]:
         """Yield the scripts and the uncollected files that may change one kind of state."""
-        site, summary = self._sites[0], {}
-        for member in site.inputs.kernel_state:
-            if member.item == BOOT_SCRIPTS and is_same_host(member.host, self._name, site):
-                summary = parse_boot_scripts(member.text())
-                for row, ((path, number), subjects) in enumerate(summary.items(), 1):
-                    if not number and subject in subjects - _OF_STOCK_SCRIPTS:
-                        reason = f"no file contains {fault}, so {path} may create it again"
-                        yield ReturningFault(member.name, row, reason)
+        site = self._sites[0]
+        for member in script_summaries(self._name, site):
+            for row, ((path, number), subjects) in enumerate(parse_boot_scripts(member.text()).items(), 1):
+                if not number and subject in subjects - _OF_STOCK_SCRIPTS:
+                    reason = f"no file contains {fault}, so {path} may create it again"
+                    yield ReturningFault(member.name, row, reason)
 
-        # The summary refers to the lines of OLD.
-        effects: dict[KernelCommand, set[Subject]] = {}
-        for file, line, command in self._before:
-            effects.setdefault(command, set()).update(
-                summary.get((file.path, line.number), {command.subject})
-            )
+        effects = hook_effects(self._old.hosts[self._name], site)
         collected = {member.path for member in self._members(site) if member.path}
         for file, line, command in self._after:
             loads_other_file = command.verb is Verb.LOAD and command.target not in collected
