@@ -27,6 +27,7 @@ NOW = datetime(2026, 12, 30, 13, tzinfo=UTC)
 IPTABLES = "*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n"
 EBTABLES = "*filter\n:INPUT ACCEPT\n"
 OUTPUTS = {
+    "state/boot-scripts.txt": "/etc/rc.local 0: route\n",
     "commands/ethtool-eno2.txt": "Settings for eno2:\n\tSpeed: 1000Mb/s\n\tLink detected: yes\n",
     "commands/ethtool-statistics-eno2.txt": "NIC statistics:\n     rx_packets: 9\n     rx_crc_errors: 0\n",
     "commands/ethtool-driver-eno2.txt": "driver: igb\nversion: 6.1.0\nbus-info: 0000:05:00.0\n",
@@ -67,6 +68,8 @@ NETWORKD = "[Match]\nName=eno2\n[Network]\nAddress=10.10.10.1/24\n"
 IFCFG = "DEVICE=eno2\nIPADDR=10.10.10.1\nPREFIX=24\n"
 KEEPALIVED = "vrrp_instance a {\n  interface eno2\n  virtual_router_id 5\n}\n"
 FILES = {
+    "/etc/sysctl.conf": "net.ipv4.ip_forward = 1\n",
+    "/etc/sysctl.d/*.conf": "net.ipv4.conf.all.rp_filter = 2\n",
     "/etc/netplan/*.yaml": "network:\n  version: 2\n  ethernets:\n    eno2:\n      mtu: 1500\n",
     "/etc/systemd/network/*.network": NETWORKD,
     "/etc/systemd/network/*.netdev": "[NetDev]\nName=br0\nKind=bridge\n",
@@ -169,7 +172,8 @@ def site(commands, tmp_path_factory):
 
 
 def test_the_table_lists_exactly_the_collected_commands(commands):
-    assert {item.path.partition("/")[2] for item in commands} == {name.format("eno2") for name in LISTINGS}
+    listings = {name.format("eno2") for name in LISTINGS}
+    assert {item.path.partition("/")[2] for item in commands} == {*listings, "boot-scripts.txt"}
 
 
 def test_every_collected_item_is_parsed_or_listed_as_not_checked(site):

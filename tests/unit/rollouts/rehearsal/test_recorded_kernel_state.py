@@ -49,6 +49,7 @@ def test_check_of_loaded_rules_fails_if_a_hook_runs_after_they_are_recorded(tmp_
         RULES: rules.replace("COMMIT", "-A INPUT -p udp -j ACCEPT\nCOMMIT"),
         INTERFACES: f"{interfaces_file(3)} post-up iptables -I INPUT -p icmp -j ACCEPT\n",
     }
-    steps = [f"apply n3 {first} + apply n3 {second}"]
+    steps = tmp_path / "steps"
+    steps.write_text(f"apply n3 {first} + apply n3 {second}")
     codes = predicted_codes(tmp_path, {RULES: rules, "iptables-save -c": rules}, edits, steps=steps)
     assert (AssumptionCode.UNMET_PRECONDITION in codes) is (first == "firewall")
