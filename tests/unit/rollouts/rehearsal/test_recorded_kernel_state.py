@@ -53,3 +53,11 @@ def test_check_of_loaded_rules_fails_if_a_hook_runs_after_they_are_recorded(tmp_
     steps.write_text(f"apply n3 {first} + apply n3 {second}")
     codes = predicted_codes(tmp_path, {RULES: rules, "iptables-save -c": rules}, edits, steps=steps)
     assert (AssumptionCode.UNMET_PRECONDITION in codes) is (first == "firewall")
+
+
+@pytest.mark.parametrize(("partitions", "health"), [([(1, 2), (3,)], "broken"), ([(1, 2, 3)], "unknown")])
+def test_removed_gateway_is_faulty_only_if_the_archives_show_the_loss(tmp_path, partitions, health):
+    file = f"{interfaces_file(3)} post-up ip route add 10.0.0.0/25 via 10.9.0.77\n"
+    old = write_site(tmp_path / "old", partitions, {3: {INTERFACES: file}})
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": interfaces_file(3)})
+    assert rehearse(old, new, lab=False).need_states[0] == ("quorum", health, "healthy")

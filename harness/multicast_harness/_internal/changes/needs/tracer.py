@@ -245,6 +245,8 @@ class Tracer:
             health = Health.UNKNOWN if sender.has_unknown_address else Health.BROKEN
             raise _Undeliverable(f"{sender.name} has no route to {destination}", health=health)
         next_host = receiver if hop.address == destination else self._gateway(hop.address, receiver)
+        if next_host is None and (receiver.name, hop.address) in sender.recorded.wrong_gateways:
+            raise _Undeliverable(f"{sender.name} routes {destination} through {hop.address}, which loses it")
         if next_host is None:
             reason = f"{sender.name} routes {destination} through {hop.address}, whose routes are unknown"
             raise _Undeliverable(reason, health=Health.UNKNOWN)

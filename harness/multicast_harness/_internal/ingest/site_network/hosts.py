@@ -124,6 +124,8 @@ class RecordedState:
     commands: Mapping[str, Sequence[LinuxCommand]] = field(default_factory=dict)
     routes: tuple[PolicyRoute, ...] = ()
     faults: tuple[RecordedFault, ...] = ()
+    wrong_gateways: frozenset[tuple[str, Address]] = frozenset()
+    """Each peer that the evidence shows as lost, with the gateway that only OLD uses to reach it."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.health.comparison import RING, HealthPattern
 from multicast_harness._internal.ingest.live_commands import is_unmodelled, unknown_effect
 from multicast_harness._internal.ingest.site_network.hosts import Host, RecordedFault
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
 from multicast_harness._internal.replica.kernel_state.model import HostState
 from multicast_harness._internal.site.kernel_commands import (
@@ -37,6 +39,20 @@ def recorded_faults(
         else:
             setup = undo
         yield RecordedFault(repair=live, undo=undo, setup=setup, is_disruptive=is_disruptive)
+
+
+def wrong_gateways(
+    name: str, start: SiteState, end: SiteState, observed: HealthPattern
+) -> Iterator[tuple[str, Address]]:
+    """Yield each peer that a node has lost, with a gateway that the change no longer uses for that peer."""
+    lost_pairs = [set(key.nodes) for key, holds in observed.holds.items() if not holds]
+    for peer, config in start.files.items():
+        if peer == name or {name, peer} not in lost_pairs:
+            continue
+        for address in filter(None, link_addresses(config, peer).values()):
+            old, new = start.hosts[name].next_hop(address), end.hosts[name].next_hop(address)
+            if old and new and old.address not in {address, new.address}:
+                yield peer, old.address
 
 
 def _undo(live: KernelCommand, network: HostNetworkState) -> Iterator[LinuxCommand]:

@@ -61,9 +61,10 @@ def _recorded_states(site: Site, start: SiteState, end: SiteState) -> dict[str, 
     if not site.inputs.snapshots:
         return {}
     from multicast_harness._internal.replica.kernel_state.hosts import Snapshots  # noqa: PLC0415  only archives need it
-    from .recorded_faults import recorded_faults  # noqa: PLC0415
+    from .recorded_faults import recorded_faults, wrong_gateways  # noqa: PLC0415
 
     recorded = {}
+    observed = observed_pattern(start, site)
     for snapshot in site.inputs.snapshots:
         single_archive = replace(site.inputs, snapshots=(snapshot,))
         try:
@@ -73,11 +74,12 @@ def _recorded_states(site: Site, start: SiteState, end: SiteState) -> dict[str, 
         (host_state,) = parsed.hosts
         name = match_device_name(host_state.name, list(start.hosts))
         recorded[name] = _recorded_state(host_state)
-        if name in end.hosts and end.hosts[name].live_commands:
-            faults = recorded_faults(
-                end.hosts[name], host_state, parsed.states[0], observed_pattern(start, site)
+        if name in end.hosts:
+            recorded[name] = replace(
+                recorded[name],
+                faults=tuple(recorded_faults(end.hosts[name], host_state, parsed.states[0], observed)),
+                wrong_gateways=frozenset(wrong_gateways(name, start, end, observed)),
             )
-            recorded[name] = replace(recorded[name], faults=tuple(faults))
     return recorded
 
 
