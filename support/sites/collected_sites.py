@@ -74,6 +74,7 @@ def _write_archive(folder, texts):
     for name, text in texts.items():
         is_file = name.startswith("/")
         path = f"files{name}" if is_file else f"commands/{name.replace(' ', '_')}"
+        path = "commands/node.json" if name == "mcast collect" else path
         items.append({"path": path, "file" if is_file else "command": name, "status": "ok"})
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(text)

@@ -16,7 +16,7 @@ from ..facts.hosts import Interface
 from ..health.observation import observe
 from ..ingest.live_commands import LIVE_NETWORK
 from ..ingest.load import Site
-from ..site.changes import START_COROSYNC, FilePatch, HostCommands, SwitchCommands
+from ..site.changes import START_COROSYNC, AddressRemoval, FilePatch, HostCommands, KeyCopy, SwitchCommands
 from ..text import join_names
 from . import configured_faults, multicast_fixes, peer_fix
 from .change import with_tested_steps
@@ -129,13 +129,20 @@ def _add_remedies(selection: Selection, remedies: Sequence[Proposal], ranking: R
         extended = ranking.evaluate((*selection.parts, remedy))
         is_covered = bool(remedy.causes) and all(_covers(selection, each, ranking) for each in remedy.causes)
         # Another change has removed the cause, unless this remedy concerns a further file.
-        if extended.is_usable and not (is_covered and _files(extended) == _files(selection)):
+        if extended.is_usable and not (is_covered and _targets(extended) == _targets(selection)):
             selection = extended
     return selection
 
 
-def _files(selection: Selection) -> set[str]:
-    return {edit.file for edit in selection.change.edits if isinstance(edit, FilePatch | SwitchCommands)}
+def _targets(selection: Selection) -> set[object]:
+    """Return the files that a selection edits, and its edits of keys and of foreign devices."""
+    targets: set[object] = set()
+    for edit in selection.change.edits:
+        if isinstance(edit, FilePatch | SwitchCommands):
+            targets.add(edit.file)
+        elif isinstance(edit, KeyCopy | AddressRemoval):
+            targets.add(edit)
+    return targets
 
 
 def _claims(selection: Selection, cause: Cause) -> bool:

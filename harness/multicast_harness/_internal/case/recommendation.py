@@ -10,14 +10,25 @@ from ..diagnosis.cause_types import Cause
 from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.topics.firewall.firewall_advice import advise
 from ..diagnosis.topics.firewall.flows import HostFlow, filtered_flows
+from ..diagnosis.topics.hosts.identities import STATIC_STATES, find_mac_owner
 from ..diagnosis.topics.ports.status_findings import failed_ports
 from ..emit.port_recovery import enable_commands, recovery_commands
 from ..facts import HostFilter
 from ..facts.disable_reasons import DISABLE_REASONS
+from ..facts.hosts import Interface, KeyFingerprint, Neighbour
 from ..facts.names import join_names
 from ..facts.switch_state import PortState
+from ..ingest.cluster_inputs import key_source
 from ..search.fix.model import CandidateChange
-from ..site.changes import START_COROSYNC, HostCommands, ManualEdit, SiteChange, SiteEdit
+from ..site.changes import (
+    START_COROSYNC,
+    AddressRemoval,
+    HostCommands,
+    KeyCopy,
+    ManualEdit,
+    SiteChange,
+    SiteEdit,
+)
 from ..site.openings import FRONT_END_PROGRAMS
 from ..verdict import Claim, Context, decide
 from .filtered_network import FILTERED_KEY
@@ -57,7 +68,7 @@ def diagnosed_proposals(reading: Reading, simulation: Simulation) -> list[Propos
     is_managed = bool(repaired) and repaired == causes[:1] and _uses_front_end(commands[0])
     proposals = []
     for cause, edits in zip(causes, commands, strict=True):
-        remedy = _remedy(cause, edits)
+        remedy = _key_remedy(cause, reading) or _duplicate_remedy(cause, reading) or _remedy(cause, edits)
         remedy = replace(remedy, steps=remedy.steps or tuple(port_steps(cause, reading.facts)))
         moves: tuple[CandidateChange, ...] = ()
         if repair is not None and is_managed and cause in repaired:
@@ -149,6 +160,41 @@ def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
         # A change on a switch can repair a fault that the evidence locates at any of its hosts.
         if changed and "" not in changed:
             yield from _on_other_hosts(cause, changed)
+
+
+def _key_remedy(cause: Cause, reading: Reading) -> CaseFix | None:
+    """Return the copies of the usual key, or None unless a cause is a differing key."""
+    hosts = set()
+    for evidence in cause.supports:
+        # The evidence lists the differing key first, and then the keys of the majority.
+        hosts.update(fact.where for fact in evidence.facts[:1] if isinstance(fact, KeyFingerprint))
+    members = reading.material.inputs.members
+    copies = [KeyCopy(device=host, source=key_source(members, host)) for host in sorted(hosts)]
+    if not copies or not all(copy.source for copy in copies):
+        return None
+    clauses = (f"copy corosync's authkey from {copy.source} to {copy.device}" for copy in copies)
+    text = f"{join_names(clauses)}, and restart corosync there"
+    return CaseFix(text=text, is_verified=False, change=SiteChange(edits=tuple(copies)))
+
+
+def _duplicate_remedy(cause: Cause, reading: Reading) -> CaseFix | None:
+    """Return the removal of ring addresses from foreign devices, or None if a cause concerns the nodes."""
+    if cause.key != "duplicate-address":
+        return None
+    clauses: dict[AddressRemoval, str] = {}
+    for evidence in cause.supports:
+        match evidence.facts:
+            case (Neighbour() as entry, Interface() as rightful, *_) if entry.state not in STATIC_STATES:
+                owner = find_mac_owner(reading.facts, entry.mac)
+            case _:
+                return None
+        if owner is not None and not owner.guest:
+            return None
+        removal = AddressRemoval(device=rightful.where, address=entry.address, mac=entry.mac)
+        device = "the other device" if owner is None else owner.describe()
+        clauses[removal] = f"remove {entry.address} from {device}, whose MAC address is {entry.mac}"
+    change = SiteChange(edits=tuple(clauses))
+    return CaseFix(text=", and ".join(clauses.values()), is_verified=False, change=change)
 
 
 def _remedy(cause: Cause, on_hosts: Sequence[HostCommands]) -> CaseFix:

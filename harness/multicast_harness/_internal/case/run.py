@@ -302,6 +302,12 @@ class _LabStages:
             fix = replace(fix, report=with_procedure(fix.report, self.site, self.on_progress))
         described = None if fix is None else fix.report
         report = build_report(reading, index.timeline, self.observed, simulation.reproduction, described)
+        if fix is not None and self.site.inputs.snapshots:
+            from .faulty_lines import describe_faulty_lines  # noqa: PLC0415  loads the change check
+
+            lines = describe_faulty_lines(fix, causes_to_fix(reading), self.site)
+            cause = f"{report.summary.cause} {lines}".rstrip()
+            report = replace(report, summary=replace(report.summary, cause=cause))
         # The diagnosis summarises these lines in one assumption.
         harmless = {(at.source, at.line) for at in index.derived(harmless_rate_limits)}
         of_model = (entry for entry in simulation.assumptions if (entry.file, entry.line) not in harmless)

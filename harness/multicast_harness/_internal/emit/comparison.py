@@ -30,7 +30,7 @@ def comparable_settings(switch: Switch, vlans: Collection[int], mtu: int | None)
     """
     found: dict[SettingKey, object] = {}
     for setting, value in settings_of(switch).items():
-        if setting.key != "mtu":
+        if setting.key not in {"mtu", "refused_groups"}:  # These are compared for each port.
             name = f"{setting.key} {setting.group}".strip()
             found[SettingKey(name, setting.vlan, setting.port)] = value
     for number, vlan in (switch.vlans or {}).items():
@@ -42,6 +42,7 @@ def comparable_settings(switch: Switch, vlans: Collection[int], mtu: int | None)
     for name, port in switch.ports.items():
         for key in _PORT_KEYS:
             found[SettingKey(key, port=name)] = getattr(port, key)
+        found[SettingKey("refused_groups", port=name)] = switch.groups_refused_on(name)
         found[SettingKey("mtu", port=name)] = port.mtu or switch.mtu or mtu or DEFAULT_MTU
         is_trunk = port.mode == "trunk"
         found[SettingKey(UNTAGGED_VLAN, port=name)] = port.native if is_trunk else port.vlan

@@ -51,6 +51,7 @@ def port_steps(platform: Platform | None, old: Switch, new: Switch) -> Steps:
         *_vlan_edits(old, new),
         *_acl_edits(old, new),
         *_port_edits(old, new),
+        *_group_filter_edits(old, new),
         *_tree_edits(old, new),
     ):
         ways = platform.ways(edit.kind) if platform is not None and edit.kind is not None else ()
@@ -78,6 +79,14 @@ def _vlan_edits(old: Switch, new: Switch) -> Iterator[_Edit]:
         if (before.svi, vlan.svi) == ("down", "up"):
             description = f"enable the interface of VLAN {number}"
             yield _Edit(Kind.VLAN_INTERFACE_ENABLED, description, values, before.lines.get("svi", ""))
+
+
+def _group_filter_edits(old: Switch, new: Switch) -> Iterator[_Edit]:
+    """Yield the removal of each IGMP filter. Its command depends on the line that attaches the filter."""
+    for name, port in old.ports.items():
+        if old.groups_refused_on(name) and not new.groups_refused_on(name):
+            description = f"remove the IGMP filter from {quote_name(name)}"
+            yield _Edit(None, description, line=port.lines.get("refused_groups", ""))
 
 
 def _tree_edits(old: Switch, new: Switch) -> Iterator[_Edit]:

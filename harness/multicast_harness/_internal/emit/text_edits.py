@@ -59,6 +59,8 @@ def text_edits(old: Configuration, text: str, key: SettingKey, value: object) ->
     for number in sorted(numbers - {0}):
         for edited in _line_edits(lines[number - 1].rstrip("\r"), key, value):
             yield "\n".join((*lines[: number - 1], *filter(None, [edited]), *lines[number:]))
+    if port is not None and not value and (number := port.lines.get(key.name, 0)):
+        yield "\n".join((*lines[: number - 1], *lines[number:]))
     if key.name == "lacp" and old.platform.name.startswith("junos"):
         yield f"{text}set interfaces {key.port} aggregated-ether-options lacp {value}\n"
     if key.name == ALLOWED and port is not None and port.bridge:  # RouterOS has no entry for this VLAN yet.

@@ -69,18 +69,31 @@ def _shared_settings(cluster: ClusterConfig) -> frozenset[tuple[str, str]]:
     return frozenset((*nodes, *(item for item in settings if not _LOCAL_SETTING.match(item[0]))))
 
 
+def key_fingerprints(members: Iterable[Member]) -> dict[Member, str]:
+    """Return the fingerprint of each collected host's key, by the file that records it."""
+    fingerprints = {}
+    for member in members:
+        if member.item == "commands/node.json" and (match := _FINGERPRINT.search(member.text())):
+            fingerprints[member] = match[1]
+    return fingerprints
+
+
 def key_differences(members: Iterable[Member]) -> Iterator[Assumption]:
     """Yield an assumption for each node whose authentication key differs from the most common key."""
-    found = {
-        member.name: match[1]
-        for member in members
-        if member.item == "commands/node.json" and (match := _FINGERPRINT.search(member.text()))
-    }
-    counts = Counter(found.values())
-    for name, fingerprint in found.items():
+    fingerprints = key_fingerprints(members)
+    counts = Counter(fingerprints.values())
+    for member, fingerprint in fingerprints.items():
         if fingerprint != counts.most_common(1)[0][0]:
             reason = "this node has a different authentication key, but the model gives all nodes one key"
-            yield AssumptionCode.CLUSTER_MISMATCH.assumption(file=name, reason=reason, subject="key")
+            yield AssumptionCode.CLUSTER_MISMATCH.assumption(file=member.name, reason=reason, subject="key")
+
+
+def key_source(members: Iterable[Member], host: str) -> str:
+    """Return a host that has the most common key among the peers of a host, or an empty string."""
+    by_peer = {member.host: value for member, value in key_fingerprints(members).items()}
+    by_peer.pop(host, None)
+    counts = Counter(by_peer.values())
+    return max(by_peer, key=lambda peer: counts[by_peer[peer]], default="")
 
 
 def tag_differences(cluster: ClusterConfig, hosts: Sequence[Configuration]) -> Iterator[Assumption]:

@@ -24,6 +24,7 @@ from ..facts.traffic import CorosyncVersion
 from ..scenario import profiles
 from ..scenario.file_names import SUFFIXES
 from ..site.ceph import CephConfig
+from ..site.changes import AddressRemoval
 from ..site.cluster import ClusterConfig
 from ..site.flows import Flow
 from ..site.hosts import VirtualAddress
@@ -111,6 +112,10 @@ class Site:
     """For a comparison, the rule files of archives that ``inputs`` has replaced with their loaded rules."""
     live_commands: tuple[Member, ...] = ()
     """For a comparison, the files with commands that change only the running state of their hosts."""
+    key_sources: Mapping[str, str] = field(default_factory=dict)
+    """For a written fix, the host from which each host copies corosync's key."""
+    address_removals: tuple[AddressRemoval, ...] = ()
+    """For a written fix, the addresses of nodes that other devices give up."""
 
     def parse(self, member: Member) -> InputFile:
         """Return the configurations in a file, for the platform that the user specified, if any."""

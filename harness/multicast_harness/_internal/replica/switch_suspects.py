@@ -84,13 +84,11 @@ def _suspect(candidate: CandidateChange, model: SwitchModel, places: Sequence[Pl
     _, _, name, *path = map(str, places[0])
     switch = model.network["switches"][name]
     value, location = _look_up(switch, path)
-    port_names = switch.get("ports", {}).keys()
-    is_switch_setting = len(path) == 1
-    is_keyed_by_port = isinstance(value, dict) and all(key in port_names for key in value)
-    if is_switch_setting and is_keyed_by_port:  # The switch has this setting for some of its ports.
-        subjects = list(value)
-        first_port = switch["ports"][subjects[0]]
-        location = first_port.get("lines", {}).get("port", location)
+    new_value = to_data(parse(candidate.changes[0][1], Path("a change")))
+    unchanged = _ports_in(new_value, switch)
+    subjects = [port for port in _ports_in(value, switch) if port not in unchanged]
+    if len(path) == 1 and subjects:  # The switch has this setting for some of its ports.
+        _, location = _look_up(switch, ["ports", subjects[0], path[0]])
     else:
         subjects = _edited_entries(path[0], places)
     file, _, number = location.rpartition(":")
@@ -103,6 +101,16 @@ def _suspect(candidate: CandidateChange, model: SwitchModel, places: Sequence[Pl
         line=int(number) if number.isdecimal() else 0,
         reset=DeviceChange(on_switch=candidate, instruction=candidate.text),
     )
+
+
+def _ports_in(value: object, switch: Mapping[str, Any]) -> list[str]:
+    """Return the ports that a setting of a switch has as its keys, or lists for each of its keys."""
+    if not isinstance(value, dict):
+        return []
+    names = set(value)
+    for item in value.values():
+        names.update(map(str, item if isinstance(item, list | tuple) else [item]))
+    return [port for port in switch.get("ports", {}) if port in names]
 
 
 def _edited_entries(table: str, places: Sequence[Place]) -> list[str]:
@@ -142,6 +150,8 @@ def _look_up(switch: Mapping[str, Any], path: Sequence[str]) -> tuple[Any, str]:
 
 
 def _describe_setting(key: str, value: object) -> str:
+    if key == "refused_groups":
+        return "the IGMP filter"
     setting = key.replace("_", " ")
     if value is None:
         return f"the default {setting} setting"

@@ -157,7 +157,32 @@ class ManualEdit:
         return {"kind": "manual", "device": self.device, "text": self.text}
 
 
-SiteEdit = SwitchCommands | HostCommands | FilePatch | ManualEdit
+@dataclass(frozen=True, slots=True, kw_only=True)
+class KeyCopy:
+    """The replacement of a node's corosync key with the key of the node ``source``."""
+
+    device: str
+    source: str
+
+    def as_data(self) -> dict[str, Any]:
+        """Return the edit as JSON-compatible data."""
+        return {"kind": "key-copy", "device": self.device, "source": self.source}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AddressRemoval:
+    """The removal of an address of the node ``device`` from another device, such as a guest, with ``mac``."""
+
+    device: str
+    address: str
+    mac: str
+
+    def as_data(self) -> dict[str, Any]:
+        """Return the edit as JSON-compatible data."""
+        return {"kind": "address-removal", "device": self.device, "address": self.address, "mac": self.mac}
+
+
+SiteEdit = SwitchCommands | HostCommands | FilePatch | KeyCopy | AddressRemoval | ManualEdit
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -12,6 +12,7 @@ from multicast_harness._internal.diagnosis.cause_types import (
     KnownCause,
     Level,
 )
+from multicast_harness._internal.diagnosis.ranking import is_strong
 from multicast_harness._internal.diagnosis.rule_types import Weight
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.experiments import ResetSetting
@@ -120,4 +121,7 @@ def superseded(cause: Cause, investigation: Investigation) -> Cause:
         return cause
     if cause.kind.level is Level.CAUSE:
         return replace(cause, doubtful=True)
+    if cause.key == "path-loses" and not is_strong(cause):
+        # Retransmissions and lost tokens follow from any fault, so they do not show a loss of unicast.
+        return replace(cause, explained_by=(), doubtful=True)
     return replace(cause, explained_by=(CAUSE_KEY,))

@@ -11,13 +11,16 @@ from multicast_harness._internal.emit.hosts import commands_between
 from multicast_harness._internal.emit.site_change import site_change
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.cluster_inputs import key_source
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.replica.daemons import Corosync
 from multicast_harness._internal.replica.investigation import Investigation
+from multicast_harness._internal.replica.kernel_state.daemon_files import AUTHKEY
+from multicast_harness._internal.replica.kernel_state.model import DeviceChange, Suspect
 from multicast_harness._internal.replica.side_effects import unchecked_traffic
 from multicast_harness._internal.search.fix.search import apply_changes
 from multicast_harness._internal.search.fix.side_effects import added_querier_warning
-from multicast_harness._internal.site.changes import ManualEdit, SiteChange, SiteEdit
+from multicast_harness._internal.site.changes import KeyCopy, ManualEdit, SiteChange, SiteEdit
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.verdict import Claim, Context, decide
 from ..presentation.content import CaseFix, FixStep
@@ -48,7 +51,7 @@ def replica_fix(
     switch_steps, switch_edits = _switch_changes(investigation)
     notes = [*findings.doubts, *_notes(investigation)]
     return CaseFix(
-        change=SiteChange(edits=(*switch_edits, *host_edits(on_hosts, members))),
+        change=SiteChange(edits=(*switch_edits, *_host_changes(on_hosts, members))),
         text=fix_text(findings.corrections, investigation.replica.application.daemon_hosts),
         is_verified=decision.is_passed,
         tested_in="replica",
@@ -56,6 +59,20 @@ def replica_fix(
         notes=tuple(replace_unprintable(note) for note in notes),
         remaining=tuple(remaining),
     )
+
+
+def _host_changes(
+    corrections: Sequence[tuple[Suspect, DeviceChange]], members: Sequence[Member]
+) -> Iterator[SiteEdit]:
+    """Yield the edits for the hosts. A replica has only stand-ins for the keys, so a key needs its source."""
+    others = []
+    for suspect, change in corrections:
+        replaces_key = any(edit.document == AUTHKEY for edit in change.edits)
+        if replaces_key and (source := key_source(members, suspect.host)):
+            yield KeyCopy(device=suspect.host, source=source)
+        else:
+            others.append((suspect, change))
+    yield from host_edits(others, members)
 
 
 def _doubts(investigation: Investigation, *, is_conclusive: bool) -> Iterator[object]:

@@ -19,12 +19,13 @@ from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.replica.cluster_runs import FaultRun, FixRun
 from multicast_harness._internal.replica.cluster_scenario import CLUSTER, FAULT, FIX
 from multicast_harness._internal.replica.daemons import Corosync
+from multicast_harness._internal.replica.hypotheses import HypothesisKind
 from multicast_harness._internal.replica.injection import Injections
 from multicast_harness._internal.replica.investigation import Investigation
 from multicast_harness._internal.replica.kernel_state.model import DeviceChange, HostChange
 from multicast_harness._internal.replica.linux_states import LinuxStates, Section
 from multicast_harness._internal.replica.site_replica import plan_of
-from multicast_harness._internal.site.changes import HostCommands, SwitchCommands
+from multicast_harness._internal.site.changes import AddressRemoval, HostCommands, SwitchCommands
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.testing.scenario_data import (
@@ -57,7 +58,7 @@ def replica_scenario_text(
     recovers_from_injection = injections.removal is not None and injections.removal.recovers
     if injections.matches and recovers_from_injection:
         sections = _injected_fault(injections)
-        if not fix.change.obstacles:
+        if not fix.change.obstacles and not _removes_injection(fix, injections):
             del sections["variants"][FIX]
     else:
         sections = _restored_fault(investigation, report, fix)
@@ -69,6 +70,16 @@ def replica_scenario_text(
     for key in _BULK_KEYS:
         bulk[key] = sections.pop(key)
     return "\n".join([MARK, dump_scenario(sections), _BULK, dump_scenario(_without_empty(bulk))])
+
+
+def _removes_injection(fix: ChosenFix, injections: Injections) -> bool:
+    """Return whether a fix only removes the duplicate address that the best hypothesis injects."""
+    hypothesis, _ = injections.matches[0]
+    if hypothesis.kind is not HypothesisKind.FOREIGN_DEVICE:
+        return False
+    return all(
+        isinstance(edit, AddressRemoval) and edit.device in hypothesis.hosts for edit in fix.change.edits
+    )
 
 
 def _injected_fault(injections: Injections) -> Section:

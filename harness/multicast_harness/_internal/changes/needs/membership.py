@@ -70,6 +70,7 @@ def incompatibility(first: ClusterConfig, second: ClusterConfig) -> str:
     settings: dict[str, tuple[object, object]] = {
         "transport": (first.transport, second.transport),
         "encryption": ((first.knet.cipher, first.knet.hash), (second.knet.cipher, second.knet.hash)),
+        "key": (first.knet.key_number, second.knet.key_number),
     }
     if first.program is Program.CMAN:  # Corosync does not compare the names, even if it encrypts.
         settings["cluster name"] = first.name, second.name

@@ -197,7 +197,7 @@ def with_observed_quorum(state: SiteState, old: Site) -> SiteState:
 
 
 def _deviating_configs(state: SiteState, old: Site) -> dict[str, ClusterConfig]:
-    """Return the configuration of each node whose corosync.conf differs from the usual one."""
+    """Return the configuration of each node whose corosync.conf or key differs from the usual one."""
     configs = {}
     differing = {difference.file for difference in cluster_differences(old.files)}
     for file in old.files:
@@ -214,6 +214,10 @@ def _deviating_configs(state: SiteState, old: Site) -> dict[str, ClusterConfig]:
         with_this_file.files = remaining_files
         _usual_config, own_config = resolve_clusters([old, with_this_file])
         configs[node] = own_config
+    for node, usual_config in state.files.items():
+        own_config = state.setting.keys.with_own_key(node, configs.get(node, usual_config))
+        if own_config is not usual_config:
+            configs[node] = own_config
     return configs
 
 

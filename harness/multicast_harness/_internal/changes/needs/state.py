@@ -30,6 +30,7 @@ from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cab
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
+from .cluster_keys import ClusterKeys
 from .flows import NamedFlow
 from .switching import Outage, PoweredLayout, Switching
 
@@ -56,6 +57,17 @@ class SharedAddress:
     address: str
     interfaces: tuple[tuple[str, str], ...]
     is_unicast: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ForeignAddress:
+    """An address of a node that another device uses too. ``owner`` describes that device."""
+
+    address: Address
+    mac: str
+    owner: str
+    misled: tuple[tuple[str, str], ...]
+    """The node and the interface of each recorded neighbour entry that leads to the device."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -89,6 +101,7 @@ class RolloutSetting:
     """The nodes that only OLD or only NEW lists, and that therefore leave in the rollout or its rollback."""
     direct_cables: Mapping[Card, Card] = field(default_factory=dict)
     """The far end of each card that is cabled directly to another host."""
+    keys: ClusterKeys = field(default_factory=ClusterKeys)
     flows: Sequence[NamedFlow] = ()
     ceph_nodes: Mapping[str, frozenset[str]] = field(default_factory=dict)
     ignored: frozenset[str] = frozenset()
@@ -133,6 +146,8 @@ class SiteState:
     """Ceph's original monitors, once a step has replaced ceph.conf. That file does not move them."""
     resolvers: Mapping[str, Host] = field(default_factory=dict)
     """The earlier version of each changed host, with whose /etc/hosts its corosync resolved the names."""
+    foreign_addresses: Mapping[str, tuple[ForeignAddress, ...]] = field(default_factory=dict)
+    """The duplicates of each node's addresses that a written fix has yet to remove."""
     unfiltered: frozenset[str] = frozenset()
     """The nodes on which the firewall of Proxmox VE is stopped."""
     off: frozenset[str] = frozenset()
@@ -214,7 +229,11 @@ class SiteState:
     @cached_property
     def switching(self) -> Switching:
         """The forwarding state of the switches."""
+        foreign_owners: list[tuple[Address, str]] = []
+        for duplicates in self.foreign_addresses.values():
+            foreign_owners += ((duplicate.address, duplicate.owner) for duplicate in duplicates)
         layout = PoweredLayout(
+            foreign_owners=foreign_owners,
             hosts=self.powered_hosts,
             switches={name: switch for name, switch in self.switches.items() if name not in self.off},
             cables=self.cables,

@@ -144,6 +144,8 @@ class PoweredLayout(NamedTuple):
     mlag_peers: Mapping[str, str]
     vlans: frozenset[int]
     """The VLANs that a host can reach. All others are left out."""
+    foreign_owners: Sequence[tuple[Address, str]] = ()
+    """The addresses that devices outside the layout use, each with a description of the device."""
 
 
 class Switching:
@@ -166,8 +168,10 @@ class Switching:
 
     @cached_property
     def address_owners(self) -> dict[Address, list[str]]:
-        """The switches that have each address on one of their interfaces, or as a virtual gateway."""
+        """The foreign devices and the switches that have each address, possibly as a virtual gateway."""
         owners: dict[Address, list[str]] = {}
+        for foreign_address, owner in self._layout.foreign_owners:
+            owners.setdefault(foreign_address, []).append(owner)
         for name, switch in self._layout.switches.items():
             addresses: list[Address] = [address.ip for _, address in ipv4_addresses(switch.device)]
             for interface in switch.device.routed.values():

@@ -33,10 +33,12 @@ from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.site.neighbours import Neighbour
 from .card_names import renamed_cards
+from .cluster_keys import ClusterKeys
 from .cluster_stack import guess_policy, lacks
 from .cluster_versions import resolve_clusters, version_assumptions
 from .evidence import current_card_names
 from .flows import NamedFlow, parse_named_flow
+from .foreign_addresses import with_foreign_addresses
 from .outside_hosts import OutsideHosts, interface_addresses
 from .service_files import owners_of, read_service_files
 from .stand_in_nodes import USUAL_PREFIX, stand_in_assumptions, stand_in_node
@@ -118,6 +120,7 @@ class _Resolver:
         for index, version in enumerate(versions):
             state = self._state(index, setting, version.hosts | outside, version.switches)
             states.append(replace(state, cables=all_cables | version.wiring.cables))
+        states[_OLD] = with_foreign_addresses(states[_OLD], self._old_site, self._sites[_NEW])
 
         assumptions = list(policy_assumptions) if fencing is None else []
         assumptions += self._guesses(states[_NEW])
@@ -157,6 +160,7 @@ class _Resolver:
             ha_status=read_ha_status(self._old_site.inputs, self._nodes) if is_proxmox else HaStatus(),
             temporary_nodes=frozenset(old_nodes.keys() ^ new_nodes.keys()),
             direct_cables=find_direct_cables(hosts_and_cables),
+            keys=ClusterKeys.of(self._old_site, self._sites[_NEW], self._nodes),
             flows=self._resolved_flows(),
             ceph_nodes=self._ceph_nodes([version.hosts for version in versions]),
             ignored=ignored,

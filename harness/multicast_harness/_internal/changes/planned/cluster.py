@@ -126,7 +126,7 @@ def raise_version(files: PlannedFiles) -> None:
     """
     copies = copies_of(files)
     changed = [member for member in copies if files.text(member) != member.text()]
-    if not changed:
+    if not changed or _adopts_usual_copy(files, copies):
         return
     highest = max(_version(member.text()) for member in copies)
     current = [_shared_lines(member.text()) for member in copies if _version(member.text()) == highest]
@@ -143,6 +143,18 @@ def raise_version(files: PlannedFiles) -> None:
     for member in copies:
         text = with_setting(files.text(member), "totem", "config_version", str(highest + 1))
         files.update(member, text, member.host or ALL_NODES)
+
+
+def _adopts_usual_copy(files: PlannedFiles, copies: Sequence[Member]) -> bool:
+    """Return whether the edited copies now equal the others, and Proxmox VE does not manage the file.
+
+    A joining corosync only requires that no member has a higher version, so the others need no change.
+    """
+    unchanged = [member for member in copies if files.text(member) == member.text()]
+    if not unchanged or any(device_path(member) != _LOCAL_COPY for member in copies):
+        return False
+    usual = _shared_lines(unchanged[0].text())
+    return not any(list(setting_hunks(_shared_lines(files.text(member)), usual)) for member in copies)
 
 
 def _shared_lines(text: str) -> list[str]:

@@ -16,13 +16,21 @@ from multicast_harness._internal.ingest.edited_archives import apply_edits
 from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.output import FolderFile, check_output_folder, write_output_folder
-from multicast_harness._internal.site.changes import FilePatch, SiteChange, SwitchCommands
+from multicast_harness._internal.site.changes import (
+    AddressRemoval,
+    FilePatch,
+    KeyCopy,
+    SiteChange,
+    SwitchCommands,
+)
 from multicast_harness._internal.site.patches import apply_hunks, format_patch
 from ..change_check.inputs.fix_options import copy_profiles
 from ..change_check.inputs.snapshot_files import parse_snapshots
 from ..change_check.inputs.written_fix import (
     COMMANDS,
+    DUPLICATES,
     INDEX,
+    KEY_SOURCE,
     PATCH,
     FixIndex,
     load_inputs,
@@ -95,6 +103,7 @@ def write_change(change: SiteChange, folder: Path) -> WrittenFix:
             originals[name] = digest_of(original).hex()
         suffix, text = _content(edit, member, name)
         files[name + suffix] = FolderFile(text)
+    files |= _action_files(change)
     inputs = [os.path.relpath(Path(name).absolute(), folder.resolve()) for name in change.inputs]
     options, profiles = copy_profiles(change.options)
     index = FolderFile(FixIndex(inputs=inputs, originals=originals, options=options).as_text())
@@ -128,7 +137,30 @@ def planned_site(change: SiteChange, site: Site) -> Site:
             text = apply_commands(switch, with_commit(switch, edit.commands)).text
         changed[stored_name(site, member)] = member.with_text(text)
     # The changed files get new names, so the results for all other files remain valid.
-    return replace(with_changed_files(site, "planned", changed), parser=site.parser.copy())
+    planned = with_changed_files(site, "planned", changed)
+    return replace(
+        planned,
+        parser=site.parser.copy(),
+        key_sources=_key_sources(change),
+        address_removals=_address_removals(change),
+    )
+
+
+def _action_files(change: SiteChange) -> dict[str, FolderFile]:
+    """Return the files for the edits that change no input file."""
+    texts = {f"{host}/{KEY_SOURCE}": f"{source}\n" for host, source in _key_sources(change).items()}
+    for removal in _address_removals(change):
+        name = f"{removal.device}/{DUPLICATES}"
+        texts[name] = texts.get(name, "") + f"{removal.address} {removal.mac}\n"
+    return {name: FolderFile(text) for name, text in texts.items()}
+
+
+def _address_removals(change: SiteChange) -> tuple[AddressRemoval, ...]:
+    return tuple(edit for edit in change.edits if isinstance(edit, AddressRemoval))
+
+
+def _key_sources(change: SiteChange) -> dict[str, str]:
+    return {edit.device: edit.source for edit in change.edits if isinstance(edit, KeyCopy)}
 
 
 def with_loaded_edits(site: Site, planned: Site) -> Site:

@@ -18,6 +18,7 @@ from multicast_harness._internal.diagnosis.corosync_settings import (
     unloaded_settings,
 )
 from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.cluster_inputs import key_fingerprints
 from multicast_harness._internal.scenario.cluster_config import cmap, sections
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
 from multicast_harness._internal.scenario.cluster_config.editing import corosync_text
@@ -38,7 +39,6 @@ _VERSION_2_DEFAULTS = {"transport": "udp", "token": str(OLD_TOKEN_MS), "ip_versi
 _RUNNING_KEY = re.compile(r"(?m)^((?:totem|quorum|nodelist\.node)\.\S+) \(\w+\) = (.*?) *$")
 _MAX_QUOTED_KEYS = 4
 _DEVICE_WITHOUT_TLS = ("quorum {", "  device {", "    net {", "      tls: off", "    }", "  }", "}")
-_KEY_FINGERPRINT = re.compile(r'"authkey_fingerprint": ?"(\w+)"')
 _UNUSABLE_KEY = re.compile(r'(?s)"root": ?true.*"authkey_bytes": ?(?:null|\d\d?\b)')
 """Matches a node.json in which root has found no key, or a key of less than 100 bytes."""
 
@@ -346,7 +346,8 @@ def _changed_keys(settings: cmap.Cmap, running: str, major_version: int) -> Iter
     return unloaded_settings(in_file, in_daemon, major_version)
 
 
-def _stand_in_key(fingerprint: str) -> str:
+def stand_in_key(fingerprint: str) -> str:
+    """Return a key for a lab, which depends only on a fingerprint."""
     return hashlib.shake_256(fingerprint.encode()).hexdigest(128)
 
 
@@ -355,9 +356,9 @@ def _read_key(files: _DaemonFiles, member: Member, settings: cmap.Cmap, *, is_ru
     source = find_source(files.members, AUTHKEY)
     node_json = source.text() if source else ""
     uses_key_file = "totem.key" not in settings
-    fingerprint = _KEY_FINGERPRINT.search(node_json)
+    fingerprint = next(iter(key_fingerprints(files.members).values()), "")
     if uses_key_file and fingerprint:
-        files.documents[AUTHKEY] = _stand_in_key(fingerprint[1])
+        files.documents[AUTHKEY] = stand_in_key(fingerprint)
         return
     if cmap.encryption(settings) == ("none", "none"):
         return
@@ -366,13 +367,13 @@ def _read_key(files: _DaemonFiles, member: Member, settings: cmap.Cmap, *, is_ru
     if uses_key_file and is_unusable and not is_running:
         files.documents[AUTHKEY] = ""
     else:
-        files.documents[AUTHKEY] = _stand_in_key("")
+        files.documents[AUTHKEY] = stand_in_key("")
         files.note(member, "the key is unknown, and is assumed to equal that of the peers", is_stand_in=True)
 
 
 def share_unknown_keys(hosts: Sequence[HostState]) -> list[HostState]:
     """Give each host whose corosync key is unknown the most common key of the other hosts."""
-    unknown = _stand_in_key("")
+    unknown = stand_in_key("")
     known_keys: Counter[str] = Counter()
     for host in hosts:
         key = host.documents.get(AUTHKEY, "")

@@ -122,6 +122,7 @@ def _changes(operation: Operation, state: SiteState, source: SiteState) -> bool:
     comparisons = {
         StepAction.SWITCH: differences.switch_differs,
         StepAction.NETWORK: differences.network_differs,
+        StepAction.DUPLICATES: differences.duplicates_differ,
         StepAction.CABLES: differences.cables_differ,
         StepAction.FIREWALL: differences.firewall_differs,
     }

@@ -24,8 +24,10 @@ from multicast_harness._internal.ingest.node_firewalls import (
 )
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.replica.kernel_state.daemon_files import (
+    AUTHKEY,
     COROSYNC,
     lab_corosync_file,
+    stand_in_key,
 )
 from multicast_harness._internal.replica.lab_corosync import with_image
 from multicast_harness._internal.replica.linux_states import Section, format_commands
@@ -349,7 +351,15 @@ class RehearsalScenario:
         has_new_file = new.config is not old.config and name in self.nodes
         if has_new_file and new.config is not None:
             block_names.append(self._record_file(new.config))
+            if any(config.knet.key_number for config in self._states[0].files.values()):
+                block_names.append(self._record_key(new.config.knet.key_number))
         return block_names
+
+    def _record_key(self, number: int) -> str:
+        """Store the block with the stand-in for one of the cluster's keys, and return its name."""
+        block_name = f"corosync-key-{number}"
+        self._blocks[block_name] = {"files": {AUTHKEY: stand_in_key(block_name)}}
+        return block_name
 
     def _desired(self, name: str, state: SiteState) -> _Applied:
         """Return the state that a host must reach."""
@@ -357,6 +367,7 @@ class RehearsalScenario:
         if name not in state.hosts:
             return _Applied(config=config)
         table = host_table(state.hosts[name], self._network.vlans)
+        table = replace(table, neighbours=(*table.neighbours, *_misleading_neighbours(name, state)))
         return _Applied(table=table, firewall=state.firewall(name), config=config)
 
     def _record_file(self, config: ClusterConfig) -> str:
@@ -411,6 +422,14 @@ class RehearsalScenario:
 def may_flap(state: SiteState) -> bool:
     """Return whether a node misses multicast, so that the others form new rings between quiet periods."""
     return uses_multicast(state) and not assessment_of(state).membership.is_whole
+
+
+def _misleading_neighbours(node: str, state: SiteState) -> Iterator[tuple[str, ...]]:
+    """Yield the arguments of ``ip neighbour`` for a node's recorded entries that lead to foreign devices."""
+    for duplicates in state.foreign_addresses.values():
+        for duplicate in duplicates:
+            if interface := dict(duplicate.misled).get(node):
+                yield str(duplicate.address), "dev", interface, "lladdr", duplicate.mac, "nud", "permanent"
 
 
 def _corosync_starts(slot: Slot, offset_s: float) -> Iterator[_TimedAction]:

@@ -32,6 +32,7 @@ SMALL_CLUSTER = 6
 NETWORK_ACTIONS = (
     StepAction.NETWORK,
     StepAction.CABLES,
+    StepAction.DUPLICATES,
     StepAction.SWITCH,
     StepAction.POWER_OFF,
     StepAction.POWER_ON,

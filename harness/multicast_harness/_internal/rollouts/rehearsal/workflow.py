@@ -423,5 +423,7 @@ def _differences_from_site(rollout: Rollout, slots: Sequence[Slot], why_derived:
 def _differences_from_commands(actions: Collection[StepAction]) -> Iterator[str]:
     if StepAction.NETWORK in actions or StepAction.FIREWALL in actions:
         yield "the replica applies the hosts' files itself, and does not run the runbook's commands"
+    if StepAction.DUPLICATES in actions:
+        yield "the recorded neighbour entries stand in for the device that has a duplicate address"
     if StepAction.SWITCH in actions:
         yield "a switch is assumed to apply its commands without any interruption that the runbook omits"

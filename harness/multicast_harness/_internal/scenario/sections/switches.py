@@ -415,3 +415,7 @@ class Switch(SwitchSettings):
         if self.vlan_snooping and not self.vlan_aware:
             raise ValueError('"vlan_snooping: on" requires a VLAN-aware bridge; remove "vlan_aware: off"')
         return self
+
+    def groups_refused_on(self, port: str) -> tuple[str, ...]:
+        """Return the groups whose reports the switch ignores on a named port."""
+        return tuple(groups for groups, ports in (self.refused_groups or {}).items() if port in ports)

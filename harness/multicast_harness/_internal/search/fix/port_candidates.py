@@ -51,6 +51,7 @@ def port_changes_for(
             yield from _acl_changes(variant, place, switch, udp_ports)
             yield from _flag_changes(place, ports)
             yield from _storm_control_changes(variant, place, switch, vlans)
+            yield from _group_filter_changes(place, switch, ports, vlans)
             if section == "switches":
                 yield from _mtu_changes(place, ports, switch.mtu or network.mtu, _largest_mtus(plan, vlans))
             for label, port in ports.items():
@@ -140,6 +141,30 @@ def _storm_control_changes(
             risk=Risk.SOME,
             changes=(((*place, "storm_control"), json.dumps(others or None)),),
             about="these ports then no longer limit a multicast storm; a much higher limit also works",
+        )
+
+
+def _group_filter_changes(
+    place: Place, switch: Switch, ports: dict[str, SwitchPort], vlans: tuple[int, ...]
+) -> Iterator[CandidateChange]:
+    """Propose removing the IGMP filter from each connected port in some VLANs, and then from all of them."""
+    filtered = []
+    for label, port in ports.items():
+        if switch.groups_refused_on(label) and (not vlans or any(_carries(port, vlan) for vlan in vlans)):
+            filtered.append(label)
+    choices = [[label] for label in filtered]
+    if len(filtered) > 1:
+        choices.append(filtered)
+    for labels in choices:
+        remaining = {}
+        for groups, names in (switch.refused_groups or {}).items():
+            if others := [name for name in names if name not in labels]:
+                remaining[str(groups)] = others
+        yield CandidateChange(
+            text=f"remove the IGMP filter from {', '.join(labels)} on {place[-1]}",
+            risk=Risk.SOME,
+            changes=(((*place, "refused_groups"), json.dumps(remaining or None)),),
+            about="the hosts on these ports can then join every group",
         )
 
 

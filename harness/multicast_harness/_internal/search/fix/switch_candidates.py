@@ -157,6 +157,9 @@ def _reset_settings(place: Place, entry: BaseModel, where: str) -> Iterator[Cand
         value = getattr(entry, key)
         if key == "storm_control" and value and set(value) <= set(getattr(entry, "ports", ())):
             continue  # port_changes covers the limits of named ports
+        is_filter = key == "refused_groups"
+        if is_filter and isinstance(entry, Switch) and any(map(entry.groups_refused_on, entry.ports)):
+            continue  # port_changes covers the filters of named ports
         if isinstance(value, BaseModel):
             yield from _reset_settings(
                 (*place, key), value, f"the {'MLD settings' if key == 'mld' else key} of {where}"

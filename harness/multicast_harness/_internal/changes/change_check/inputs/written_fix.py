@@ -18,11 +18,13 @@ from multicast_harness._internal.ingest.bundles import InputFileError, Member, S
 from multicast_harness._internal.ingest.bundles.catalogue import is_debris
 from multicast_harness._internal.ingest.bundles.content import from_disk
 from multicast_harness._internal.ingest.bundles.service_files import all_files, firewalld_item
+from multicast_harness._internal.ingest.cluster_inputs import key_fingerprints, key_source
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import FileParser, digest_of
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.output import MANIFEST
+from multicast_harness._internal.site.changes import AddressRemoval
 from multicast_harness._internal.site.patches import apply_hunks, parse_patch
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from .fix_options import PROFILES, combine_options, options_as_data, options_from_data
@@ -30,6 +32,10 @@ from .fix_options import PROFILES, combine_options, options_as_data, options_fro
 INDEX = "mcast-fix.json"
 PATCH, COMMANDS = ".patch", ".commands"
 """The suffixes of the files that describe a change to the file without the suffix."""
+KEY_SOURCE = "corosync-key.source"
+"""The file in a host's folder that names the host whose key it copies. A fix never contains the key."""
+DUPLICATES = "duplicate-addresses.remove"
+"""The file in a host's folder with lines of an address and the MAC address of a device that gives it up."""
 _VERSION, _VERSION_WITH_OPTIONS = 1, 2
 """A release that knows only the first version must reject a fix rather than ignore its options."""
 
@@ -127,6 +133,8 @@ def load_written_fix(folder: Path, old: Site) -> Site:
     originals = {stored_name(old, member): member for member in all_files(old.inputs)}
     _require_originals(folder, originals)
     changed: dict[str, Member] = {}
+    key_sources = {}
+    removals: list[AddressRemoval] = []
     for path in sorted(folder.rglob("*")):
         name = path.relative_to(folder).as_posix()
         is_ignored = name in {INDEX, MANIFEST} or any(is_debris(part) for part in name.split("/"))
@@ -134,13 +142,38 @@ def load_written_fix(folder: Path, old: Site) -> Site:
             continue
         target = name.removesuffix(path.suffix)
         describes_change = path.suffix in {PATCH, COMMANDS} and target in originals
-        if describes_change:
+        if path.name == KEY_SOURCE:
+            key_sources[path.parent.name] = _read_key_source(path, old)
+        elif path.name == DUPLICATES:
+            removals += _read_removals(path)
+        elif describes_change:
             original = originals[target]
             changed[target] = original.with_text(_apply(path, original, old))
         else:
             member = originals.get(name) or _added_file(name, originals)
             changed[name] = member.with_text(_read(path))
-    return with_changed_files(old, folder.as_posix(), changed)
+    new = with_changed_files(old, folder.as_posix(), changed)
+    return replace(new, key_sources=key_sources, address_removals=tuple(removals))
+
+
+def _read_removals(path: Path) -> list[AddressRemoval]:
+    """Parse a list of duplicate addresses. ``foreign_addresses`` compares it with the archives."""
+    removals = []
+    for line in filter(None, _read(path).splitlines()):
+        address, _, mac = line.partition(" ")
+        removals.append(AddressRemoval(device=path.parent.name, address=address, mac=mac))
+    return removals
+
+
+def _read_key_source(path: Path, old: Site) -> str:
+    """Return the host that a file names. Raises InputFileError unless that host has the cluster's key."""
+    source, host = _read(path).strip(), path.parent.name
+    is_collected = any(snapshot.host == host for snapshot in old.inputs.snapshots)
+    fingerprints = {member.host: value for member, value in key_fingerprints(old.inputs.members).items()}
+    usual = fingerprints.get(key_source(old.inputs.members, host))
+    if not is_collected or usual is None or fingerprints.get(source) != usual:
+        raise InputFileError(f"{path} does not name a collected node with the usual key; write the fix again")
+    return source
 
 
 def _require_originals(folder: Path, originals: Mapping[str, Member]) -> None:

@@ -257,7 +257,9 @@ def describe_drops(case: FactIndex, drops: Sequence[Drop]) -> Iterator[RuleFindi
     remedy = format_remedy(join_names(names), advice)
     for group in groups.values():
         own = advice[group[0].firewall.where]
-        finding = _finding(group, hosts[_effect(group[0])])
+        alike = hosts[_effect(group[0])]
+        is_mutual = all(_drops_both_directions(case, drop) for drop in alike.values())
+        finding = _finding(group, alike, is_mutual=is_mutual)
         yield finding and replace(finding, remedy=remedy, commands=own.commands, undo=own.undo)
 
 
@@ -265,17 +267,24 @@ def _effect(drop: Drop) -> object:
     return drop.extent, drop.flow.name, drop.flow.link, drop.flow.is_outgoing
 
 
-def _finding(drops: Sequence[Drop], alike: Mapping[str, Drop]) -> RuleFinding | None:
+def _drops_both_directions(case: FactIndex, drop: Drop) -> bool:
+    """Return whether a host that drops corosync's outgoing unicast also drops the peer's first packet."""
+    flow = drop.flow
+    if flow.purpose is not Purpose.CLUSTER or not flow.is_outgoing or drop.extent is not Extent.ALL:
+        return False
+    return _passes_if_new(case.derived(host_firewalls)[drop.firewall.where], flow.reverse()) is False
+
+
+def _finding(drops: Sequence[Drop], alike: Mapping[str, Drop], *, is_mutual: bool) -> RuleFinding | None:
     """Describe the drops of one rule. The title covers all hosts in ``alike``."""
     drop = drops[0]
     flow, host = drop.flow, drop.firewall.where
     way, towards = flow.direction, "to" if flow.is_outgoing else "from"
     peers = join_names(other.flow.peer for other in drops)
     what = f"the firewall of {host or 'a host'} {_VERBS[drop.extent]} {way} {flow.name}"
-    hosts = join_names(alike)
-    title = (
-        f"the firewall of each of {hosts} {_VERBS[drop.extent]} {way} {flow.name}" if len(alike) > 1 else what
-    )
+    hosts = f"each of {join_names(alike)}" if len(alike) > 1 else host or "a host"
+    directions = "incoming and outgoing" if is_mutual else way
+    title = f"the firewall of {hosts} {_VERBS[drop.extent]} {directions} {flow.name}"
     use = flow.purpose.value + (f" link {flow.link}" if flow.link else "")
     return make_finding(
         f"{what}{f' {towards} {peers}' if peers else ''}: {drop.rule}{_counted(drop)}",

@@ -21,6 +21,8 @@ _LOCATION = re.compile(r"(?P<location>en(?:P\d+)?(?:o\d+|(?:p\d+)?s\d+(?:f[1-9]\
 An upgrade can add the function 0 or the driver's name for the port (systemd.net-naming-scheme(7)).
 """
 _PROXMOX_PORT = re.compile(r"(?P<kind>tap|veth)(?P<id>\d+)i\d+")
+STATIC_STATES = frozenset({"PERMANENT", "NOARP"})
+"""The states of the neighbour entries that a host has not learned from the network."""
 _PROXMOX_GUESTS = {"tap": "virtual machine", "veth": "container"}
 
 

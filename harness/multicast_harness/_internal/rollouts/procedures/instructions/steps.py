@@ -20,6 +20,7 @@ from .cluster import (
 from .cluster.guests import uplink_notes
 from .cluster.recovery import recovery_blocks
 from .console import with_console_notes
+from .duplicates import duplicate_instructions
 from .firewalls import firewall_instructions
 from .model import CommandBlock, CommandKind, Instructions, Outline
 from .multicast_checks import multicast_checks
@@ -147,6 +148,8 @@ def _writer(operation: Operation) -> _Writer:
             return switch_instructions
         case StepAction.NETWORK:
             return network_instructions
+        case StepAction.DUPLICATES:
+            return duplicate_instructions
         case StepAction.CABLES:
             return _cable_instructions
         case StepAction.FIREWALL | StepAction.SHARED_FIREWALL:

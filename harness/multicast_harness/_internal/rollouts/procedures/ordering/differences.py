@@ -51,6 +51,11 @@ def cables_differ(state: SiteState, goal: SiteState, name: str) -> bool:
     return False
 
 
+def duplicates_differ(state: SiteState, goal: SiteState, name: str) -> bool:
+    """Return whether other devices use addresses of a node that they have given up in ``goal``."""
+    return bool(state.foreign_addresses.get(name)) and not goal.foreign_addresses.get(name)
+
+
 def firewall_differs(state: SiteState, goal: SiteState, name: str) -> bool:
     """Return whether a host has other firewall files in ``goal``."""
     return name in goal.hosts and state.firewalls.get(name) != goal.firewalls.get(name)

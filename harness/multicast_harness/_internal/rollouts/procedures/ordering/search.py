@@ -232,6 +232,9 @@ class OrderSearch:
         # New paths come first. A complete list needs no parts of a switch, because it has the whole switch.
         switches_in_parts = [] if is_complete else switches
         yield from self._new_path_units(state, switches_in_parts)
+        for node in state.foreign_addresses:
+            if differences.duplicates_differ(state, goal, node):
+                yield _single_step(verb, node, "duplicates")
         for node in _leaving_nodes(state, self._goal.config):
             yield _single_step("stop", "corosync", "on", node)
         if not is_complete:

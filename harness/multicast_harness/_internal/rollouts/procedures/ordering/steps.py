@@ -25,6 +25,8 @@ class StepAction(Enum):
 
     NETWORK = auto()
     CABLES = auto()
+    DUPLICATES = auto()
+    """Other devices give up the addresses of a node."""
     FIREWALL = auto()
     SHARED_FIREWALL = auto()
     SERVICES = auto()
@@ -286,6 +288,9 @@ def _state_after(state: SiteState, operation: Operation) -> SiteState:  # noqa: 
         case StepAction.CABLES:
             moved = {card: cable for card, cable in source.cables.items() if card.host == name}
             return replace(state, cables={**state.cables, **moved})
+        case StepAction.DUPLICATES:
+            duplicates = source.foreign_addresses.get(name, ())
+            return replace(state, foreign_addresses={**state.foreign_addresses, name: duplicates})
         case StepAction.FIREWALL:
             return replace(state, firewalls={**state.firewalls, name: source.firewalls.get(name)})
         case StepAction.SHARED_FIREWALL:

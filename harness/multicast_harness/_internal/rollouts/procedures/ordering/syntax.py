@@ -30,7 +30,12 @@ _RESTART_S = 90.0
 """The default time for which a restarting device is off, which is longer than any watchdog's timeout."""
 _COROSYNC_ACTIONS = {"restart": StepAction.RESTART, "stop": StepAction.STOP, "start": StepAction.START}
 _HA_ACTIONS = {"stop": StepAction.DISARM, "start": StepAction.ARM}
-_HOST_PARTS = {"network": StepAction.NETWORK, "firewall": StepAction.FIREWALL, "cables": StepAction.CABLES}
+_HOST_PARTS = {
+    "network": StepAction.NETWORK,
+    "firewall": StepAction.FIREWALL,
+    "cables": StepAction.CABLES,
+    "duplicates": StepAction.DUPLICATES,
+}
 _NUMBERING = re.compile(r"\s*(?:\d+[.)]|[-*\u2022])\s+")
 _VERBS = ("apply", "revert", "reload", "restart", "stop", "start", "power", "wait")
 _FORMS = {

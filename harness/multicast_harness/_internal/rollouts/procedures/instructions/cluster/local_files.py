@@ -28,6 +28,7 @@ from ..model import CommandBlock, Instructions, Outline
 from ..requirements import COROSYNC_RUNS, READ_BACK
 from . import services
 from .checks import await_block, has_version, health_blocks, loaded_conditions
+from .keys import key_instructions, login_address, remote_path, temporary_key_blocks
 
 CERTIFICATES = "/etc/corosync/qdevice/net/nssdb"
 SERVER_NOTE = "The nodes need corosync-qdevice, and {host} needs corosync-qnetd and must accept SSH as root."
@@ -69,12 +70,6 @@ def _from_any_version(path: str, current: ClusterConfig, new: ClusterConfig) -> 
     return FileChange(path=path, old=old, new=file_text(new))
 
 
-def login_address(state: SiteState, node: str) -> str:
-    """Return the address or name with which another node reaches a node."""
-    address = state.management_address(node) if node in state.hosts else None
-    return str(address or node)
-
-
 # --- copies -------------------------------------------------------------------------------------------------
 
 
@@ -86,6 +81,8 @@ def copy_instructions(transition: StepTransition) -> Instructions:
     first_node = nodes[0]
     old = before.files.get(first_node, before.shared_config)
     preparation = preparation_instructions(before, old, after.files[first_node])
+    for node in nodes:
+        preparation = preparation.then(key_instructions(transition, node))
     return preparation.then(_copies(transition, _file_changes(transition, nodes)))
 
 
@@ -210,10 +207,9 @@ def key_blocks(state: SiteState, node: str, config: ClusterConfig) -> list[Comma
 
 def _download_lines(address: str, path: str) -> list[str]:
     """Return the commands that copy a file or a folder from another host to the same local path."""
-    host = f"[{address}]" if ":" in address else address  # scp needs brackets around an IPv6 address.
     parent, _, _ = path.rpartition("/")
     folder = quote(f"{parent}/")
-    source = quote(f"root@{host}:{path}")
+    source = remote_path(address, path)
     return [f"mkdir -p {folder}", f"scp -rp {source} {folder}"]
 
 
@@ -237,11 +233,20 @@ def with_earlier_files(
                 CommandBlock(devices=(node,), lines=(f"ip address add {words}",), notes=(note,))
             )
             cleanup.append(CommandBlock(devices=(node,), lines=(f"ip address del {words}",)))
-        if not is_same_config(config, state.files[node]):
+        file = state.files[node]
+        if config.knet.key_number != file.knet.key_number:
+            installation, restoration = temporary_key_blocks(node, config)
+            preparation.append(installation)
+            cleanup.append(restoration)
+        if not is_same_config(config, file) and not _differs_only_in_key(config, file):
             installation, restoration = _temporary_file_blocks(transition, node, config)
             preparation.append(installation)
             cleanup.append(restoration)
     return [*preparation, *blocks, *cleanup]
+
+
+def _differs_only_in_key(first: ClusterConfig, second: ClusterConfig) -> bool:
+    return first.knet.key_number != second.knet.key_number and file_text(first) == file_text(second)
 
 
 def _temporary_file_blocks(

@@ -27,6 +27,7 @@ from ..model import ONLY_WAITS, CommandBlock, Instructions, Outline
 from ..requirements import READ_BACK
 from . import guests, local_files, services
 from .checks import await_block, await_lines, health_blocks
+from .keys import login_address
 
 _MOUNT_POINT = "/etc/pve/"
 _IS_WRITABLE = "true 2>/dev/null >/etc/pve/mcast-write-test && rm -f /etc/pve/mcast-write-test"
@@ -253,7 +254,7 @@ def join_blocks(transition: StepTransition, node: str) -> list[CommandBlock]:
     """Return the blocks that make a listed node join. Over SSH, pvecm accepts a node that is listed."""
     before, config = transition.before, transition.after.shared_config
     member = proxmox.writing_node(before)
-    address = quote(local_files.login_address(before, member))
+    address = quote(login_address(before, member))
     command = " ".join(["pvecm add", address, *_join_options(config, node)])
     note = f"{node} must have no guests. The command asks for the root password of {member}."
     join = CommandBlock(devices=(node,), lines=(command,), notes=(note,))

@@ -1,0 +1,56 @@
+"""Cite the configuration lines that the chosen fix corrects, so that the cause agrees with the fix."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ..changes.change_check.config_version import VERSION_SETTING
+from ..changes.change_check.inputs.written_fix import with_commit
+from ..diagnosis.cause_types import Cause
+from ..emit.differences import apply_commands, parse_text
+from ..ingest.draft.progress import named_switches
+from ..ingest.load import Site
+from ..secrets import redact
+from ..site.changes import FilePatch, SwitchCommands
+from ..terminal import replace_unprintable
+from ..text import join_names
+from .proposals import ChosenFix
+
+_MAX_LINES = 4
+"""A fix that replaces more lines is easier to read as a patch."""
+
+
+def describe_faulty_lines(fix: ChosenFix, causes: Sequence[Cause], site: Site) -> str:
+    """Return a sentence about the lines that a fix replaces on the devices at fault, or an empty string."""
+    at_fault: set[str] = set()
+    for cause in causes:
+        at_fault.update(place.switch or place.host for place in cause.sites if not place.peer)
+    for part in fix.parts:
+        if part.origin is not None:
+            at_fault.add(part.origin.switch or part.origin.host)
+    citations: list[str] = []
+    for edit in fix.change.edits:
+        if isinstance(edit, FilePatch) and edit.device in at_fault:
+            citations += _patched_lines(edit)
+        elif isinstance(edit, SwitchCommands) and edit.device in at_fault and edit.file:
+            citations += _switch_lines(edit, site)
+    if not 0 < len(citations) <= _MAX_LINES:
+        return ""
+    return replace_unprintable(f"The fix corrects {join_names(citations)}.")
+
+
+def _patched_lines(patch: FilePatch) -> Iterator[str]:
+    for hunk in patch.hunks:
+        for number, text in enumerate(hunk.removed, hunk.start + 1):
+            if text.strip() and not VERSION_SETTING.match(text):
+                yield f"`{redact(text.strip())}` ({patch.device}, {patch.path or patch.file}:{number})"
+
+
+def _switch_lines(edit: SwitchCommands, site: Site) -> Iterator[str]:
+    old = named_switches(site.switches)[edit.device]
+    new = parse_text(apply_commands(old, with_commit(old, edit.commands)).text, old)
+    remaining = {(new.ledger.subjects(line), line.text.strip()) for line in new.ledger.lines}
+    for line in old.ledger.lines:
+        subjects, text = old.ledger.subjects(line), line.text.strip()
+        if subjects and (subjects, text) not in remaining:
+            yield f"`{redact(text)}` ({edit.device} {join_names(subjects)}, {edit.file}:{line.number})"
