@@ -145,6 +145,9 @@ def _origins(effect: Cause, site: FaultSite, case: FactIndex) -> list[FaultSite]
     If several nodes lose each other, the cluster can fence any of them, wherever the fault is.
     """
     origins = [site]
+    if effect.key == "procedure-stalled":  # Any member of a disturbed ring can be left waiting.
+        for incident in case.timeline.current:
+            origins += (FaultSite(host=node) for node in incident.nodes if incident.ongoing)
     if effect.kind.level is Level.CONSEQUENCE:
         facts = cited_facts(effect)
         for incident in case.timeline.current:

@@ -353,7 +353,8 @@ class Site:
         nodes = known_nodes(self.hosts, self.cluster)
         yield from unmatched_cables(switches, self.evidence.neighbours, nodes)
         if self.cluster:
-            yield from key_differences(self.inputs.members)
+            # A rollout evaluates the keys that a written fix replaces.
+            yield from key_differences(m for m in self.inputs.members if m.host not in self.key_sources)
         listed = {member.name for member in self.inputs.members if not member.is_named}
         first: dict[str, str] = {}
         for switch in (found for found in self.switches if found.device.host):

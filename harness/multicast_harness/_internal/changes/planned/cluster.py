@@ -99,9 +99,11 @@ def align_copy(files: PlannedFiles) -> tuple[str, str] | None:
     hosts = {member.host for member in conflicts}
     if len(hosts) != 1 or "" in hosts:
         return None
+    peers = [file for file in files.site.files if file.cluster and file.member not in conflicts]
+    is_address_shared = len(peers) > 1 and all(file.text == usual.text for file in peers)
     for member in conflicts:
         differences = setting_hunks(member.text().split("\n"), usual.member.text().split("\n"))
-        hunks = [hunk for hunk in differences if not _is_own_address(hunk)]
+        hunks = [hunk for hunk in differences if is_address_shared or not _is_own_address(hunk)]
         files.update(member, apply_hunks(member.text(), hunks), member.host)
     return hosts.pop(), next(iter(conflicts.values()))
 

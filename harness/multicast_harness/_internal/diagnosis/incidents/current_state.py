@@ -154,6 +154,15 @@ def is_stalled_now(timeline: Timeline, facts: Sequence[Fact]) -> bool:
     return any(_is_disturbed(events, faults) for events in recent.values())
 
 
+def awaits_new_ring(timeline: Timeline, facts: Sequence[Fact]) -> bool:
+    """Return whether a node has lost its token and still has no new ring, so that its status is stale."""
+    is_waiting: dict[str, bool] = {}
+    for event in timeline.events:
+        if event.kind in {EventKind.TOKEN_LOST, EventKind.MEMBERSHIP}:
+            is_waiting[event.where] = event.kind is EventKind.TOKEN_LOST
+    return any(is_waiting.values()) and is_stalled_now(timeline, facts)
+
+
 def _is_disturbed(events: Sequence[LogEvent], faults: set[LogEvent]) -> bool:
     """Return whether a node's recent events show a disturbance that no change of membership has ended."""
     settled_s = max((event.time_s or 0 for event in events if event.left != event.joined), default=0)

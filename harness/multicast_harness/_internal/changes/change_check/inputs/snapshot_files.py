@@ -108,7 +108,7 @@ def parse_snapshots(
     old: Site, new: Site, on_progress: Callable[[str], None], from_files: Collection[str]
 ) -> tuple[Site, Site]:
     """Return parsed copies of two loaded sites. All copies of a site share the results of its parser."""
-    today, planned = replace(old), replace(new)
+    today, planned = replace(old, key_sources=new.key_sources), replace(new)
     # Hosts whose network configuration was edited are compared file by file.
     edited_hosts = _hosts_with_edited_network(today.inputs, planned.inputs)
     today.persistent = planned.persistent = {*edited_hosts, *from_files}

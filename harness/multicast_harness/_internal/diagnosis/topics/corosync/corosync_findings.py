@@ -139,6 +139,19 @@ def _adoption(case: FactIndex, reference: CorosyncSettings) -> str:
     return f"{', '.join(steps)}, and restart corosync on {nodes}"
 
 
+def _describe_differences(
+    differing: Mapping[str, tuple[str, str]], own: Mapping[str, str], usual: Mapping[str, str]
+) -> list[str]:
+    """Describe differences by their written values. Omit those that only follow from another setting."""
+    written, implied = [], []
+    for key, (own_value, usual_value) in differing.items():
+        if key in own and own[key] == usual.get(key):
+            implied.append(f"{key} is {own_value} instead of {usual_value}")
+        else:
+            written.append(f"{key} is {own.get(key, own_value)} instead of {usual.get(key, usual_value)}")
+    return written or implied
+
+
 def _mismatch(
     case: FactIndex,
     config: CorosyncSettings,
@@ -146,7 +159,7 @@ def _mismatch(
     differing: Mapping[str, tuple[str, str]],
 ) -> RuleFinding:
     others = join_names(other.where for other in usual if other.where != config.where) or "its other copy"
-    listed = [f"{key} is {own} instead of {value}" for key, (own, value) in differing.items()]
+    listed = _describe_differences(differing, dict(config.settings), dict(usual[0].settings))
     details = ", ".join(listed[:_MAX_LISTED]) + (
         f", and {len(listed) - _MAX_LISTED} more" if listed[_MAX_LISTED:] else ""
     )

@@ -10,6 +10,7 @@ from ipaddress import ip_interface
 from multicast_harness._internal.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnosis.cluster_location import Address
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.incidents.current_state import awaits_new_ring
 from multicast_harness._internal.facts import ClusterLink, ClusterSeen, HostAddress
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.hosts import (
@@ -126,6 +127,7 @@ class ClusterStatus:
 
     def __init__(self, case: FactIndex) -> None:
         self._traffic = case.traffic
+        self._is_stale = awaits_new_ring(case.timeline, case.facts)
         self.nodes = {name: self._identify(host) for name, host in case.derived(host_states).items()}
         self._hosts: dict[ConfiguredNode, list[HostState]] = {}
         for name, node in self.nodes.items():
@@ -181,12 +183,12 @@ class ClusterStatus:
     def _memberships(self, host: HostState, peer: ConfiguredNode) -> Iterator[bool]:
         """Yield whether the peer is a cluster member.
 
-        Membership proves that a link works only if the peer has no other link.
+        Membership proves that a link works only if the peer has no other link, and the ring still exists.
         """
         for view in host.all(ClusterSeen):
             present = {self._traffic.node(name) for name in view.members}
             if view.count == len(self._traffic.nodes) or peer in present:
-                if len(peer.addresses) == 1:
+                if len(peer.addresses) == 1 and not self._is_stale:
                     yield True
             elif view.count == 1 or (present and None not in present):
                 yield False

@@ -88,7 +88,20 @@ def _new_link_risk(transition: StepTransition, name: str) -> str:
     known_switches = topology.subgraph({_vertex(state, member) for member in members} - {STAND_IN})
     if nx.is_forest(known_switches):
         return ""
-    return _link_risk(state, members, state.setting.vlans)
+    vlans = frozenset(vlan for vlan in state.setting.vlans if not _is_static_tree(state, members, vlan))
+    return _link_risk(state, members, vlans) if vlans else ""
+
+
+def _is_static_tree(state: SiteState, members: Collection[str], vlan: int) -> bool:
+    """Return whether some switches run no spanning tree in a VLAN, and their links form no loop in it."""
+    if any(name not in state.switches or _runs_tree(state.switches[name], vlan) for name in members):
+        return False
+    graph: nx.MultiGraph[str] = nx.MultiGraph()
+    graph.add_nodes_from(members)
+    for near, far in state.switching.trunks:
+        if vlan in near.vlans | far.vlans:
+            graph.add_edge(near.switch, far.switch)
+    return nx.is_forest(graph)
 
 
 def _elected_vlans(old: Switch, new: Switch, state: SiteState) -> frozenset[int]:
