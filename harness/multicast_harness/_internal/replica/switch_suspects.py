@@ -91,16 +91,31 @@ def _suspect(candidate: CandidateChange, model: SwitchModel, places: Sequence[Pl
         _, location = _look_up(switch, ["ports", subjects[0], path[0]])
     else:
         subjects = _edited_entries(path[0], places)
+    text = _describe(path, value, subjects)
+    if path[0] == "acls" and (users := _acl_users(switch, path[1])):
+        location = next(iter(users.values()))
+        text += f" on {', '.join(users)}"
     file, _, number = location.rpartition(":")
     return Suspect(
         host=name,
         state_class=StateClass.SWITCH,
-        text=_describe(path, value, subjects),
+        text=text,
         quote="",
         file=file,
         line=int(number) if number.isdecimal() else 0,
         reset=DeviceChange(on_switch=candidate, instruction=candidate.text),
     )
+
+
+def _acl_users(switch: Mapping[str, Any], acl: str) -> dict[str, str]:
+    """Return the ports that use an access list, each with the line that attaches the list."""
+    users = {}
+    for port in switch.get("ports", {}):
+        for key in ("acl_in", "acl_out"):
+            attached, location = _look_up(switch, ["ports", port, key])
+            if attached == acl:
+                users[port] = location
+    return users
 
 
 def _ports_in(value: object, switch: Mapping[str, Any]) -> list[str]:

@@ -95,8 +95,10 @@ def is_refuted(cause: Cause, investigation: Investigation) -> bool:
 
 
 def repeats_cause(investigation: Investigation, cause: Cause) -> bool:
-    """Return whether the best hypothesis only restates that the network forwards no multicast."""
+    """Return whether the best hypothesis only restates a duplicate address or a network without multicast."""
     hypothesis, _ = investigation.injections.matches[0]
+    if hypothesis.kind is HypothesisKind.FOREIGN_DEVICE and cause.key == "duplicate-address":
+        return not cause.doubtful and set(hypothesis.hosts) <= set(cause.devices)
     is_everywhere = not _is_located(hypothesis, investigation.replica)
     return is_everywhere and hypothesis.kind is HypothesisKind.MULTICAST_LOSS and cause.key == FILTERED_KEY
 

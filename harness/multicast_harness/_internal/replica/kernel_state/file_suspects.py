@@ -120,7 +120,7 @@ def _compare_keys(host: HostState, path: str, others: Mapping[str, str]) -> Iter
         return
     state = f"differs from that of {peer}" if host_key else "is missing or too short"
     yield _FileDifference(
-        text=f"the key {path}, which {state}", action=f"copy {path} from {peer}", lines={1: others[peer]}
+        text=f"the key {path} (which {state})", action=f"copy {path} from {peer}", lines={1: others[peer]}
     )
 
 

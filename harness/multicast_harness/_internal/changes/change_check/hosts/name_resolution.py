@@ -9,7 +9,9 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.cluster_inputs import host_addresses
 from multicast_harness._internal.ingest.draft.progress import quote
+from multicast_harness._internal.ingest.edited_archives import unchanged_outputs
 from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
@@ -52,7 +54,7 @@ def _compare_files(
             continue
         place = new.name, entry.line
         if node := _node_with_name(entry.name, site):
-            if doubt := _doubt_about_node(entry, node, site):
+            if doubt := _doubt_about_node(entry, node, old_site, site):
                 findings[place] = _finding(new, entry, "added", doubt)
         elif key in before or _is_server(entry, site):
             reason = f"programs that use the name {entry.name} may reach another host"
@@ -86,10 +88,27 @@ def _node_with_name(name: str, site: Site) -> ClusterNode | None:
     return None
 
 
-def _doubt_about_node(entry: HostsEntry, node: ClusterNode, site: Site) -> str:
+def _common_address(name: str, old: Site, new: Site) -> str | None:
+    """Return the address of a name on all hosts of NEW, or None if the hosts may disagree.
+
+    A lookup that was collected before the change is outdated if it only repeats the host's previous file.
+    """
+    outdated = set()
+    unchanged = unchanged_outputs(old, new)
+    for file in _hosts_files(old).values():
+        previous = host_addresses([file]).get(name)
+        for member in new.inputs.members:
+            is_old_output = member.host == file.host and not member.path and member.name in unchanged
+            if is_old_output and host_addresses([member]).get(name) == previous:
+                outdated.add(member.name)
+    return host_addresses(member for member in new.inputs.members if member.name not in outdated).get(name)
+
+
+def _doubt_about_node(entry: HostsEntry, node: ClusterNode, old: Site, site: Site) -> str:
     """Return the reason why the new address of a name may not lead to its node, or an empty string."""
     title = node.name or node.address
-    if site.host_addresses.get(entry.name) != str(entry.address):
+    common = site.host_addresses.get(entry.name) or _common_address(entry.name, old, site)
+    if common != str(entry.address):
         return f"the hosts may not all resolve {entry.name} to {entry.address}"
     configurations = {host.device.host: host for host in site.hosts}
     configuration = configurations.get(match_device_name(title, configurations))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations
 
@@ -116,13 +116,23 @@ def _lab_pattern(start: Assessment, measured: Symptom) -> HealthPattern:
         if start.membership.is_whole and not measured.stopped:
             return replace(pattern, holds={RING: False})
         return predict_pattern(start)
+    unstable = set() if pattern.holds.get(RING) else set(_unstable_memberships(start))
+    holds = {key: value for key, value in pattern.holds.items() if key not in unstable}
     # A lab runs no omping, but a working ring receives all of its multicast.
-    holds = dict(pattern.holds)
     if holds.get(RING):
         for first, second in combinations(state.running, 2):
             holds[Property(Aspect.MULTICAST, (first, second))] = True
             holds[Property(Aspect.MULTICAST, (second, first))] = True
     return replace(pattern, holds=holds)
+
+
+def _unstable_memberships(start: Assessment) -> Iterator[Property]:
+    """Yield the memberships that races decide, because a node reaches both ends of a broken path."""
+    stable = predict_pattern(start).holds
+    for pair in combinations(start.state.running, 2):
+        if (key := Property.of_pair(Aspect.PEERS, pair)) not in stable:
+            yield key
+            yield from (Property(Aspect.MEMBERSHIP, (node,)) for node in pair)
 
 
 def _depends_on_load(key: Property, observed: HealthPattern) -> bool:
