@@ -16,7 +16,15 @@ from ..facts.hosts import Interface
 from ..health.observation import observe
 from ..ingest.live_commands import LIVE_NETWORK
 from ..ingest.load import Site
-from ..site.changes import START_COROSYNC, AddressRemoval, FilePatch, HostCommands, KeyCopy, SwitchCommands
+from ..site.changes import (
+    START_COROSYNC,
+    AddressRemoval,
+    FilePatch,
+    HostCommands,
+    Hunk,
+    KeyCopy,
+    SwitchCommands,
+)
 from ..text import join_names
 from . import configured_faults, multicast_fixes, peer_fix
 from .change import with_tested_steps
@@ -227,7 +235,14 @@ def _clause(part: Proposal, ranking: Ranking) -> str:
         return part.fix.text
     applied = ranking.evaluate([part]).change
     summaries = [edit.summary for edit in applied.edits if isinstance(edit, HostCommands)]
-    return ", and ".join(summaries) if summaries and all(summaries) else part.fix.text
+    if summaries and all(summaries):
+        return ", and ".join(summaries)
+    match applied.edits:
+        # A command that only adds an address becomes the correction of a mistyped address.
+        case (HostCommands(), FilePatch(hunks=(Hunk(removed=(old,), added=(new,)),)) as patch):
+            place = f"{patch.path or patch.file} on {patch.device}"
+            return f"replace `{old.strip()}` with `{new.strip()}` in {place}"
+    return part.fix.text
 
 
 def _describe_restored(selection: Selection, needs: SiteNeeds) -> str:

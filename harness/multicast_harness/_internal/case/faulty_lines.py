@@ -31,7 +31,7 @@ def describe_faulty_lines(fix: ChosenFix, causes: Sequence[Cause], site: Site) -
     citations: list[str] = []
     for edit in fix.change.edits:
         if isinstance(edit, FilePatch) and edit.device in at_fault:
-            citations += _patched_lines(edit)
+            citations += _patched_lines(edit, fix)
         elif isinstance(edit, SwitchCommands) and edit.device in at_fault and edit.file:
             citations += _switch_lines(edit, site)
     if not 0 < len(citations) <= _MAX_LINES:
@@ -39,10 +39,12 @@ def describe_faulty_lines(fix: ChosenFix, causes: Sequence[Cause], site: Site) -
     return replace_unprintable(f"The fix corrects {join_names(citations)}.")
 
 
-def _patched_lines(patch: FilePatch) -> Iterator[str]:
+def _patched_lines(patch: FilePatch, fix: ChosenFix) -> Iterator[str]:
+    # If several copies of corosync.conf change, their higher version only serves to distribute the change.
+    copies = sum(isinstance(edit, FilePatch) and edit.path == patch.path for edit in fix.change.edits)
     for hunk in patch.hunks:
         for number, text in enumerate(hunk.removed, hunk.start + 1):
-            if text.strip() and not VERSION_SETTING.match(text):
+            if text.strip() and not (copies > 1 and VERSION_SETTING.match(text)):
                 yield f"`{redact(text.strip())}` ({patch.device}, {patch.path or patch.file}:{number})"
 
 

@@ -117,8 +117,10 @@ def _rank(option: Selection, options: Sequence[Selection]) -> tuple[bool, bool, 
 def _works_around(option: Selection, other: Selection) -> bool:
     """Return whether an option leaves all or a part of the fault that ``other`` corrects at its origin."""
     origin, own = other.parts[0].origin, option.effect.restored
-    if origin is None or other.removes_filter or not own <= other.effect.restored:
+    if origin is None or not own <= other.effect.restored:
         return False
+    if other.removes_filter:  # A rehearsal fails if the filter still blocks any need.
+        return option.effect.needs < other.effect.needs
     return own != other.effect.restored or not _changes_origin(option.change, origin, other.change)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from ..assumptions import AssumptionCode
@@ -23,6 +23,11 @@ def absent_nodes(site: Site, draft: Draft) -> tuple[str, ...]:
     names = [node.name for node in draft.nodes]
     if not 0 < len(site.inputs.snapshots) < len(names) + len(draft.servers):
         return ()
+    return absent_among(site, names)
+
+
+def absent_among(site: Site, names: Sequence[str]) -> tuple[str, ...]:
+    """Like ``absent_nodes``, but for the given names of all nodes."""
     from ..changes.needs.running_state import with_absent_nodes  # noqa: PLC0415  loads the needs
     from ..changes.needs.versions import resolve_versions  # noqa: PLC0415
 

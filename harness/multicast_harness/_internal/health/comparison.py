@@ -7,7 +7,7 @@ unicast fails, and roughly when. A property that either side does not know canno
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from itertools import combinations
 from typing import NamedTuple
@@ -153,7 +153,9 @@ def pattern_of(
     ``nodes`` maps the names in the symptom to the names in the result, and other hosts are ignored. ``links``
     holds the numbers of the configured links.
     """
-    entries = list(_links(symptom, nodes, links))
+    # A single multicast ring does not monitor its link, so its link states only repeat the memberships.
+    repeats_views = uses_multicast and len(links) == 1 and symptom.is_split
+    entries = list(_links(replace(symptom, links={}) if repeats_views else symptom, nodes, links))
     is_disturbed = symptom.is_split or symptom.is_stalled or any(node in nodes for node in symptom.stopped)
     if uses_multicast:
         entries += _multicast_losses(symptom, is_disturbed=is_disturbed)

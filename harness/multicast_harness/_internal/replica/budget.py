@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import time
 
-DEFAULT_S = {True: 300.0, False: 1200.0}
+DEFAULT_S = {True: 900.0, False: 1200.0}
 """The default limit, by whether the labs run in virtual time."""
 
 

@@ -42,6 +42,7 @@ from multicast_harness._internal.testing.trial import OnProgress
 from ..lab_errors import describe_error
 from ..presentation.content import CaseFix, ReplicaCause, ReplicaReport, ReplicaStatus
 from ..reading import Reading
+from ..recorded_nodes import absent_among
 from .causes import CAUSE_KEY, found_causes, is_repaired, superseded
 from .description import absent_nodes, compare, describe_parts, describe_replica, describe_untested
 from .fix import replica_fix
@@ -199,7 +200,7 @@ def replicate(
         if has_archive_suffix(gap.name):
             return _failed(replace_unprintable(f"{gap.name}: {gap.reason}, or leave it out"))
     question = Question(
-        find_application=partial(_find_application, reading, observed),
+        find_application=partial(_find_application, site, reading, observed),
         observed=observed,
         suspected=suspected_kinds(reading.faults),
         hinted=_hinted_hosts(reading),
@@ -287,7 +288,9 @@ def _reported_flows(reading: Reading) -> list[Flow]:
     return [flow for flow in reading.facts.traffic.flows if flow.is_specified]
 
 
-def _find_application(reading: Reading, observed: Symptom, hosts: Sequence[HostState]) -> Application | None:
+def _find_application(
+    site: Site, reading: Reading, observed: Symptom, hosts: Sequence[HostState]
+) -> Application | None:
     """Choose the traffic to reproduce: the user's flows, or else a faulty cluster, or else VRRP."""
     if flows := _reported_flows(reading):
         return flow_application(hosts, flows)
@@ -296,6 +299,11 @@ def _find_application(reading: Reading, observed: Symptom, hosts: Sequence[HostS
         cluster = corosync_application(hosts, affected_hosts(observed))
     if cluster is None and _has_vrrp_fault(reading):
         return vrrp_application(hosts, reading.facts.traffic.vrrp)
+    if cluster is not None and cluster.stand_ins:
+        absent = absent_among(site, list(cluster.addresses))
+        return replace(
+            cluster, daemon_hosts=tuple(name for name in cluster.daemon_hosts if name not in absent)
+        )
     return cluster
 
 

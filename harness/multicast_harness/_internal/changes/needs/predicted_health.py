@@ -18,11 +18,12 @@ from multicast_harness._internal.health.comparison import (
 )
 from multicast_harness._internal.health.symptom import Symptom, View
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet, State
-from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from .assessment import Assessment
 from .catalogue import corosync_needs
 from .delivery import Connection, ConnectionOutcome, Health
-from .state import SiteState, is_same_config
+from .membership import incompatibility
+from .state import SiteState, cluster_nodes, is_same_config
 
 _Entries = Iterator[tuple[Property, bool]]
 
@@ -91,9 +92,13 @@ def _separated_pairs(assessment: Assessment) -> set[frozenset[str]]:
             continue
         pair = frozenset((first, second))
         # A pair without any connection has a fault in its addresses.
-        if has_fault.get(pair, True) or not is_same_config(state.running[first], state.running[second]):
+        if has_fault.get(pair, True) or _are_incompatible(state.running[first], state.running[second]):
             separated.add(pair)
     return separated
+
+
+def _are_incompatible(first: ClusterConfig, second: ClusterConfig) -> bool:
+    return bool(incompatibility(first, second)) or cluster_nodes(first).keys() != cluster_nodes(second).keys()
 
 
 def _deliveries(assessment: Assessment) -> _Entries:

@@ -142,8 +142,8 @@ def with_daemons(state: SiteState, old: Site) -> SiteState:
 def with_absent_nodes(state: SiteState, old: Site) -> SiteState:
     """Return the state of OLD, in which the nodes that have disappeared from the network have no power.
 
-    Such a node has no archive and is in no membership. It has either announced its shutdown or no longer
-    answers ARP requests, and no fault in the files accounts for its absence.
+    Such a node has no archive and is in no membership. It has announced its shutdown, no longer answers ARP
+    requests or has left a multicast ring, and no fault in the files accounts for its absence.
     """
     evidence = read_evidence(old) if old.inputs.snapshots else None
     if evidence is None or evidence.symptom.is_past:
@@ -171,7 +171,24 @@ def _has_disappeared(node: str, state: SiteState, evidence: SiteEvidence) -> boo
             return True
     addresses = {str(address) for address in link_addresses(state.config, node).values()}
     entries = [entry for entry in evidence.facts.all(Neighbour) if entry.address in addresses]
-    return bool(entries) and not any(entry.mac for entry in entries)
+    if entries and not any(entry.mac for entry in entries):
+        return True
+    answers = any(entry.state == "REACHABLE" for entry in entries)
+    return not answers and _has_left_multicast_ring(node, state, evidence)
+
+
+def _has_left_multicast_ring(node: str, state: SiteState, evidence: SiteEvidence) -> bool:
+    """Return whether a node is gone, although the files deliver all traffic between it and another node.
+
+    A multicast ring sends no unicast to a lost node, so the neighbour tables cannot show that it is off.
+    """
+    has_majority = 2 * len(evidence.symptom.views) > len(state.files)
+    if not state.config.transport.needs_multicast or not has_majority:
+        return False
+    name = evidence.facts.traffic.name_of(node)
+    if not any(name in incident.nodes for incident in evidence.facts.timeline.incidents):
+        return False
+    return any(node in members and len(members) > 1 for members in Assessment(state).membership.partitions)
 
 
 def _is_reachable(node: str, state: SiteState) -> bool:

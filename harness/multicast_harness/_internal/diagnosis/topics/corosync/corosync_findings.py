@@ -183,7 +183,8 @@ def find_differing_settings(case: FactIndex) -> Iterator[Graded]:
     """Find nodes whose corosync configuration differs from the majority, ignoring encryption settings."""
     for config, usual, differing in case.derived(_differences):
         plain = {key: values for key, values in differing.items() if key not in _CRYPTO}
-        is_separating = any(map(_is_separating, plain))
+        has_zero_ttl = any(key.endswith(".ttl") and own == "0" for key, (own, _) in plain.items())
+        is_separating = any(map(_is_separating, plain)) or (has_zero_ttl and case.traffic.uses_multicast)
         is_affected = any(_has_lost_contact(case, other.where) for other in (config, *usual))
         if is_separating or (plain and not config.is_running):
             weight = (Weight.PROVES if is_affected else Weight.POINTS) if is_separating else Weight.SUGGESTS
