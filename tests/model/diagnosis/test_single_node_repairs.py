@@ -1,4 +1,4 @@
-"""Written fixes for a node's own corosync.conf or key, and for a device that uses a node's address."""
+"""Written fixes for faults that cut off one node: its files, its key, its port, or a duplicate address."""
 
 import hashlib
 import json
@@ -8,10 +8,13 @@ from pathlib import Path
 import pytest
 from multicast_harness import diagnose_case, rehearse, write_fix
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.hosts.name_resolution import name_findings
+from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.rollouts.procedures.instructions.model import CommandKind
 from multicast_harness._internal.site.changes import AddressRemoval, KeyCopy
 
+from support.sites import collected_sites
 from support.sites.collected_sites import NODES, corosync_conf, listings, write_site
 
 pytestmark = pytest.mark.slow
@@ -135,3 +138,54 @@ def test_removal_of_a_duplicate_that_no_archive_shows_is_rejected(line):
     Path("new/n3/duplicate-addresses.remove").write_text(line)
     with pytest.raises(InputFileError):
         rehearse("old", "new", lab=False)
+
+
+def test_ban_that_also_blocks_ssh_is_removed_instead_of_bypassed():
+    ban = "-A INPUT -s 10.0.0.0/8 -j DROP"
+    nodes = {}
+    for number in NODES:
+        rules = ["*filter", ":INPUT ACCEPT [0:0]", "-A INPUT -i lo -j ACCEPT", "COMMIT\n"]
+        if number == 3:
+            rules.insert(3, ban)
+        nodes[number] = dict.fromkeys(("/etc/iptables/rules.v4", "iptables-save -c"), "\n".join(rules))
+    (patch,) = diagnose(nodes).change.edits
+    assert [(hunk.removed, hunk.added) for hunk in patch.hunks] == [((ban,), ())]
+
+
+@pytest.mark.parametrize(("looked_up", "doubts"), [("10.0.0.33", 0), ("10.0.0.44", 1)])
+def test_collected_lookup_is_outdated_only_if_it_repeats_the_edited_hosts_file(looked_up, doubts):
+    nodes = {number: {"/etc/hosts": "10.0.0.3 n3\n"} for number in NODES}
+    nodes[2] = {"/etc/hosts": "10.0.0.33 n3\n", "getent hosts n3": f"{looked_up} n3\n"}
+    old = write_site(Path("old"), overrides=nodes)
+    new = collected_sites.write_fix(Path("new"), {"n2/etc/hosts": "10.0.0.3 n3\n"})
+    assert len(list(name_findings(*read_snapshots(old, new)))) == doubts
+
+
+def test_igmp_filter_of_all_ports_is_removed_although_no_port_differs():
+    switch = "version 15.2\nhostname sw1\nip igmp snooping querier\nvlan 20\n"
+    switch += "ip igmp profile 7\n permit\n range 239.255.0.0 239.255.255.255\n"
+    for number in NODES:
+        switch += f"interface GigabitEthernet1/0/{number}\n description n{number} eth1\n"
+        switch += " switchport access vlan 20\n switchport mode access\n ip igmp filter 7\n"
+    old = write_site(Path("old"), [(1,), (2,), (3,)], transport="udp")
+    (old / "sw1.cfg").write_text(switch + "interface Vlan20\n ip address 10.0.0.250 255.255.255.0\nend\n")
+    change = diagnose_case([old], lab=False, within_s=3600).change
+    commands = [line.strip() for line in change.switch_commands("sw1").commands]
+    assert commands.count("no ip igmp filter 7") == len(NODES)
+    assert not change.obstacles
+
+
+@pytest.mark.parametrize(("state", "off"), [("STALE", {"n3"}), ("REACHABLE", set())])
+def test_uncollected_node_that_left_a_multicast_ring_is_off_unless_it_answers_arp(state, off):
+    messages = (
+        "A processor failed, forming new configuration.",
+        "A new membership (1.11) was formed. Members left: 3",
+    )
+    nodes = {}
+    for number in (1, 2):
+        log = "".join(f"Mar 02 10:00:00 n{number} corosync[9]:   [TOTEM ] {text}\n" for text in messages)
+        table = f"10.0.0.3 dev eth1 lladdr 02:00:00:00:00:03 {state}\n"
+        nodes[number] = {"journalctl -u corosync": log, "ip neighbour show": table}
+    old = write_site(Path("old"), [(1, 2)], nodes, "udp")
+    result = rehearse(old, collected_sites.write_fix(Path("new"), {}), lab=False)
+    assert result.runbook.trial.results[0].slot.transition.after.off == off

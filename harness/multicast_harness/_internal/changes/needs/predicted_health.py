@@ -82,17 +82,18 @@ def _peers(assessment: Assessment) -> _Entries:
 def _separated_pairs(assessment: Assessment) -> set[frozenset[str]]:
     """Return the pairs of running nodes that cannot form a ring with each other."""
     state = assessment.state
-    has_fault: dict[frozenset[str], bool] = {}
+    has_fault: dict[tuple[str, str], bool] = {}
     for _, connection in _connections(state):
-        pair = frozenset((connection.sender, connection.receiver))
-        has_fault[pair] = has_fault.get(pair, False) or assessment.outcome(connection).health is Health.BROKEN
+        ends = connection.sender, connection.receiver
+        has_fault[ends] = has_fault.get(ends, False) or assessment.outcome(connection).health is Health.BROKEN
     separated = set()
     for first, second in combinations(state.running, 2):
         if any(first in members and second in members for members in assessment.membership.partitions):
             continue
         pair = frozenset((first, second))
-        # A pair without any connection has a fault in its addresses.
-        if has_fault.get(pair, True) or _are_incompatible(state.running[first], state.running[second]):
+        # A direction without any connection has a fault in its addresses.
+        is_broken = has_fault.get((first, second), True) or has_fault.get((second, first), True)
+        if is_broken or _are_incompatible(state.running[first], state.running[second]):
             separated.add(pair)
     return separated
 
