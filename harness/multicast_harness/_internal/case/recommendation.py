@@ -164,7 +164,7 @@ def _unrepaired_hosts(repair: Repair, causes: Sequence[Cause]) -> Iterator[str]:
 
 def _key_remedy(cause: Cause, reading: Reading) -> CaseFix | None:
     """Return the copies of the usual key, or None unless a cause is a differing key."""
-    hosts = set()
+    hosts: set[str] = set()
     for evidence in cause.supports:
         # The evidence lists the differing key first, and then the keys of the majority.
         hosts.update(fact.where for fact in evidence.facts[:1] if isinstance(fact, KeyFingerprint))

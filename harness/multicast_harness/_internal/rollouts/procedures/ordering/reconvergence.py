@@ -101,7 +101,7 @@ def _is_static_tree(state: SiteState, members: Collection[str], vlan: int) -> bo
     for near, far in state.switching.trunks:
         if vlan in near.vlans | far.vlans:
             graph.add_edge(near.switch, far.switch)
-    return nx.is_forest(graph)
+    return bool(nx.is_forest(graph))
 
 
 def _elected_vlans(old: Switch, new: Switch, state: SiteState) -> frozenset[int]:
