@@ -16,7 +16,15 @@ from ..facts.hosts import Interface
 from ..health.observation import observe
 from ..ingest.live_commands import LIVE_NETWORK
 from ..ingest.load import Site
-from ..site.changes import START_COROSYNC, FilePatch, HostCommands, SwitchCommands
+from ..site.changes import (
+    START_COROSYNC,
+    AddressRemoval,
+    FilePatch,
+    HostCommands,
+    Hunk,
+    KeyCopy,
+    SwitchCommands,
+)
 from ..text import join_names
 from . import configured_faults, multicast_fixes, peer_fix
 from .change import with_tested_steps
@@ -129,13 +137,20 @@ def _add_remedies(selection: Selection, remedies: Sequence[Proposal], ranking: R
         extended = ranking.evaluate((*selection.parts, remedy))
         is_covered = bool(remedy.causes) and all(_covers(selection, each, ranking) for each in remedy.causes)
         # Another change has removed the cause, unless this remedy concerns a further file.
-        if extended.is_usable and not (is_covered and _files(extended) == _files(selection)):
+        if extended.is_usable and not (is_covered and _targets(extended) == _targets(selection)):
             selection = extended
     return selection
 
 
-def _files(selection: Selection) -> set[str]:
-    return {edit.file for edit in selection.change.edits if isinstance(edit, FilePatch | SwitchCommands)}
+def _targets(selection: Selection) -> set[object]:
+    """Return the files that a selection edits, and its edits of keys and of foreign devices."""
+    targets: set[object] = set()
+    for edit in selection.change.edits:
+        if isinstance(edit, FilePatch | SwitchCommands):
+            targets.add(edit.file)
+        elif isinstance(edit, KeyCopy | AddressRemoval):
+            targets.add(edit)
+    return targets
 
 
 def _claims(selection: Selection, cause: Cause) -> bool:
@@ -220,7 +235,14 @@ def _clause(part: Proposal, ranking: Ranking) -> str:
         return part.fix.text
     applied = ranking.evaluate([part]).change
     summaries = [edit.summary for edit in applied.edits if isinstance(edit, HostCommands)]
-    return ", and ".join(summaries) if summaries and all(summaries) else part.fix.text
+    if summaries and all(summaries):
+        return ", and ".join(summaries)
+    match applied.edits:
+        # A command that only adds an address becomes the correction of a mistyped address.
+        case (HostCommands(), FilePatch(hunks=(Hunk(removed=(old,), added=(new,)),)) as patch):
+            place = f"{patch.path or patch.file} on {patch.device}"
+            return f"replace `{old.strip()}` with `{new.strip()}` in {place}"
+    return part.fix.text
 
 
 def _describe_restored(selection: Selection, needs: SiteNeeds) -> str:

@@ -18,11 +18,12 @@ from multicast_harness._internal.health.comparison import (
 )
 from multicast_harness._internal.health.symptom import Symptom, View
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet, State
-from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from .assessment import Assessment
 from .catalogue import corosync_needs
 from .delivery import Connection, ConnectionOutcome, Health
-from .state import SiteState, is_same_config
+from .membership import incompatibility
+from .state import SiteState, cluster_nodes, is_same_config
 
 _Entries = Iterator[tuple[Property, bool]]
 
@@ -81,19 +82,24 @@ def _peers(assessment: Assessment) -> _Entries:
 def _separated_pairs(assessment: Assessment) -> set[frozenset[str]]:
     """Return the pairs of running nodes that cannot form a ring with each other."""
     state = assessment.state
-    has_fault: dict[frozenset[str], bool] = {}
+    has_fault: dict[tuple[str, str], bool] = {}
     for _, connection in _connections(state):
-        pair = frozenset((connection.sender, connection.receiver))
-        has_fault[pair] = has_fault.get(pair, False) or assessment.outcome(connection).health is Health.BROKEN
+        ends = connection.sender, connection.receiver
+        has_fault[ends] = has_fault.get(ends, False) or assessment.outcome(connection).health is Health.BROKEN
     separated = set()
     for first, second in combinations(state.running, 2):
         if any(first in members and second in members for members in assessment.membership.partitions):
             continue
         pair = frozenset((first, second))
-        # A pair without any connection has a fault in its addresses.
-        if has_fault.get(pair, True) or not is_same_config(state.running[first], state.running[second]):
+        # A direction without any connection has a fault in its addresses.
+        is_broken = has_fault.get((first, second), True) or has_fault.get((second, first), True)
+        if is_broken or _are_incompatible(state.running[first], state.running[second]):
             separated.add(pair)
     return separated
+
+
+def _are_incompatible(first: ClusterConfig, second: ClusterConfig) -> bool:
+    return bool(incompatibility(first, second)) or cluster_nodes(first).keys() != cluster_nodes(second).keys()
 
 
 def _deliveries(assessment: Assessment) -> _Entries:
