@@ -29,6 +29,8 @@ from .check_result import CheckResult
 from .cluster_check import ClusterCheck, ClusterComparison, IsRepaired
 from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
+from .cluster_needs.guests import guest_rejections
+from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
 from .hosts import cluster_lines
@@ -391,6 +393,9 @@ class ChangeCheck:
             yield from cluster_rejections(self._before, self._after, self._stale_versions, self._blame)
         yield from firewalld_rejections(self._before, self._after)
         yield from lag_count_rejections(self._switches.values())
+        if self.needs is not None:
+            yield from guard_rejections(self.needs)
+            yield from guest_rejections(self.needs, self._after)
 
     @cached_property
     def _stale_versions(self) -> tuple[StaleVersion, ...]:

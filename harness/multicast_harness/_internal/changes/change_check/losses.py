@@ -63,14 +63,15 @@ class PossibleLoss(Unverified):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PossibleDrop(Unverified):
-    """A line with which the firewall of ``host`` drops more packets, unless a default rule accepts them."""
+    """A line with which a firewall, or the access list of a switch's ``port``, may drop more packets."""
 
     host: str
+    port: str = "firewall"
 
     def as_possible_loss(self) -> PossibleLoss:
-        """Return a finding that ``--accept-loss`` accepts. Use it only if the firewall passes all needs."""
+        """Return a finding that ``--accept-loss`` accepts. Use it only if the filter passes all needs."""
         values = asdict(self)
-        loss = ConnectivityLoss(device=values.pop("host"), port="firewall", reason=self.reason)
+        loss = ConnectivityLoss(device=values.pop("host"), port=values.pop("port"), reason=self.reason)
         return PossibleLoss(**values, loss=loss)
 
 

@@ -9,6 +9,7 @@ from functools import cached_property
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
 from multicast_harness._internal.text import join_names
 from ..needs.assessment import Assessment, NeedResult
 from ..needs.balancing_bonds import balancing_assumptions
@@ -18,6 +19,7 @@ from ..needs.cablings.snooping import advice_for_working_site, question_about_fl
 from ..needs.catalogue import list_needs
 from ..needs.cluster_versions import NoClusterError
 from ..needs.delivery import Health
+from ..needs.end_state.guest_vlans import GUEST_VLANS
 from ..needs.end_state.results import end_state_needs
 from ..needs.flows import NamedFlow
 from ..needs.lost_multicast import with_lost_multicast
@@ -43,6 +45,8 @@ class OrderFindings:
 
     unverified: tuple[Unverified, ...] = ()
     notes: tuple[str, ...] = ()
+    has_interruptions: bool = False
+    """Whether a step interrupts a link, so that the order may depend on the token timeout."""
 
 
 OrderCheck = Callable[[SiteState, SiteState, str], OrderFindings]
@@ -171,7 +175,7 @@ class NeedsCheck:
         if not self.old.setting.ignored:
             return
         need_names = {need.name for need in (*list_needs(self.old), *list_needs(self.new))}
-        need_names.update(*end_state_needs(self.before, self.after))
+        need_names.update([GUEST_VLANS], *end_state_needs(self.before, self.after))
         for name in sorted(self.old.setting.ignored):
             if name not in need_names:
                 choices = ", ".join(sorted(need_names))
@@ -313,7 +317,32 @@ class NeedsCheck:
             return OrderFindings()
         if not (self.before.membership.is_whole and self.comparison.keeps_quorum):
             return OrderFindings()
-        return self._order_check(self.old, self.new, self.source)
+        findings = self._order_check(self.old, self.new, self.source)
+        if findings.unverified or not findings.has_interruptions or not self._may_have_old_token:
+            return findings
+        with_old_token = self._order_check(_with_old_token(self.old), _with_old_token(self.new), self.source)
+        doubts = [
+            replace(
+                doubt,
+                reason=f"if the nodes run corosync 3.0, whose default token timeout is 1 s, {doubt.reason}",
+                code=AssumptionCode.COROSYNC_VERSION,
+                remedy="add the output of corosync -v to OLD",
+            )
+            for doubt in with_old_token.unverified
+        ]
+        return replace(findings, unverified=tuple(doubts))
+
+    @property
+    def _may_have_old_token(self) -> bool:
+        """Whether the token timeout is the default of an unknown release."""
+        is_explicit = self._old_config.times.token_s and self._new_config.times.token_s
+        return not is_explicit and not self.cablings.old_site.corosync_releases
+
+
+def _with_old_token(state: SiteState) -> SiteState:
+    config = replace(state.config, default_token_s=OLD_TOKEN_MS / 1000)
+    files, running = dict.fromkeys(state.files, config), dict.fromkeys(state.running, config)
+    return replace(state, files=files, running=running, shared_config=config)
 
 
 def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) -> Iterator[Unverified]:

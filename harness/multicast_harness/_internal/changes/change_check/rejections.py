@@ -20,12 +20,18 @@ _MAX_PARSES = 200
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rejection:
-    """A new file that the software for which it is written would not accept."""
+    """A fault that no option accepts, such as a new file that its software would not load."""
 
     title: str = "Cluster configuration"
     reason: str
     responsible: tuple[Culprit, ...]
     consequence: str = "the cluster would not start with the new configuration"
+
+    @classmethod
+    def at(cls, title: str, reason: str, file: str, line: int) -> Rejection:
+        """Return a fault of one line, whose reason also states its consequence."""
+        culprit = Culprit(file=file, line=line, change="")
+        return cls(title=title, reason=reason, responsible=(culprit,), consequence=reason)
 
 
 def cluster_rejections(

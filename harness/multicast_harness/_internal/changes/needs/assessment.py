@@ -12,7 +12,7 @@ from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
-from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode
+from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode, Transport
 from .catalogue import QUORUM, Need, NeedKind, corosync_needs, list_needs
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
 from .membership import Membership, derive_membership, incompatibility
@@ -123,6 +123,17 @@ class Assessment:
                 if connection.group is not None and self.outcome(connection).health is Health.BROKEN:
                     cycle_s = max(cycle_s, self._multicast.loss_cycle_s(connection))
         return cycle_s
+
+    def refresh_outcomes(self) -> dict[str, ConnectionOutcome]:
+        """Return whether each node with a firewall keeps its membership on the snooping switches."""
+        outcomes = {}
+        for need in self._corosync:
+            for connection in need.connections:
+                if connection.group is None or not self.state.setting.simulates_snooping:
+                    continue
+                if outcome := self._multicast.refresh_outcome(connection):
+                    outcomes[connection.receiver] = outcome
+        return outcomes
 
     @cached_property
     def _corosync(self) -> list[Need]:
@@ -288,6 +299,8 @@ class Assessment:
         reason = membership.problem
         if membership.consequence:
             reason += f"; {membership.consequence}"
+        if self._loses_only_large_packets():
+            reason += ", unless kronosnet keeps or finds a smaller packet size in time"
         broken_links = [link for link in links if link.health is Health.BROKEN]
         return replace(
             healthy,
@@ -297,6 +310,16 @@ class Assessment:
             # Each node counts as a pair, so that ``is_worse_than`` notices a further node without quorum.
             pairs={(node, node): Health.BROKEN for node in membership.without_quorum},
         )
+
+    def _loses_only_large_packets(self) -> bool:
+        """Return whether MTUs are the only fault of the kronosnet links, whose discovery may avoid it."""
+        if any(config.transport is not Transport.KNET for config in self.state.running.values()):
+            return False
+        outcomes: list[ConnectionOutcome] = []
+        for need in self._corosync:
+            outcomes += map(self.outcome, need.connections)
+        mtus = [outcome.mtu for outcome in outcomes if outcome.health is Health.BROKEN]
+        return bool(mtus) and all(mtus)
 
     @property
     def cause(self) -> str:

@@ -190,6 +190,22 @@ class MulticastDelivery:
         cause = next(iter(result.filters.values()), None)
         return text if cause is None else f"{text}, because {cause.reason}"
 
+    def refresh_outcome(self, connection: Connection) -> ConnectionOutcome | None:
+        """Return whether the receiver's firewall lets a known querier refresh its membership.
+
+        Return None if the receiver has no firewall, or if no switch would keep members anyway.
+        """
+        if self._state.firewall(connection.receiver) is None:
+            return None
+        result = self._result(connection)
+        if result is None or not result.unfiltered.registered:
+            return None
+        cause = result.filters.get(connection.receiver)
+        has_lapsed = not result.unfiltered.registered.isdisjoint(result.filtered.unregistered)
+        if cause is not None and cause.is_certain and (has_lapsed or result.filtered.losses):
+            return ConnectionOutcome(Health.BROKEN, cause.reason, place=cause.place)
+        return ConnectionOutcome()
+
     def has_querier(self, connection: Connection) -> bool:
         """Return whether the simulation of a connection's subnet contains a querier."""
         result = self._result(connection)

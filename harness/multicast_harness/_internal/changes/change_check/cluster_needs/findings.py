@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from multicast_harness._internal.changes.needs.crossings import traced_routes
 from multicast_harness._internal.changes.needs.end_state.host_behaviour import reload_assumptions
@@ -10,12 +11,13 @@ from multicast_harness._internal.changes.needs.end_state.limits import limit_ass
 from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
 from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.load import Site
-from ..line_diff import SettingChange
+from ..line_diff import SettingChange, Unverified
 from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
 from .deliberate_moves import DeliberateMoves, Finding
 from .dependencies import LineDependencies
 from .migration import revise_migration
+from .switch_guards import sufficient_limit_lines
 
 
 def revise_with_needs(
@@ -34,6 +36,7 @@ def revise_with_needs(
         if pair.new.device.cluster:
             cluster_changes += pair.changes
     revised = list(DeliberateMoves(needs, sites, cluster_changes).revise(findings))
+    revised = list(_revise_port_security(revised, needs))
     revised += list(needs.uncertain_needs(revised))
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()
@@ -51,3 +54,13 @@ def revise_with_needs(
         revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
     return revised
+
+
+def _revise_port_security(findings: Sequence[Finding], needs: NeedsCheck) -> Iterator[Finding]:
+    sufficient = sufficient_limit_lines(needs.new) if findings else set()
+    for finding in findings:
+        if isinstance(finding, Unverified) and (finding.file, finding.line) in sufficient:
+            reason = "the card on this port is assumed to send only from its own MAC address"
+            yield replace(finding, reason=reason).out_of_scope()
+        else:
+            yield finding

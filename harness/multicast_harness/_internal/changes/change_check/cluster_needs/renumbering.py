@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from ipaddress import IPv4Network
+from itertools import product
 
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_hosts
@@ -19,6 +20,7 @@ from multicast_harness._internal.ingest.address_references import (
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import is_ceph_file
 from multicast_harness._internal.ingest.file_keys import file_key
+from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.net.wire.membership import Address
@@ -111,7 +113,8 @@ class Renumbering:
         _, new = self._sites
         # The storage settings show which servers the nodes use, but no file lists the users of a gateway.
         knows_users = ip in self.successors and any(map(is_service_file, setting_files(new.inputs)))
-        return next(_unknown_devices(self._old, self._segments(ip), knows_users=knows_users), "")
+        guests = list(read_guest_devices(new.inputs)) if knows_users else []
+        return next(_unknown_devices(self._old, self._segments(ip), guests, knows_users=knows_users), "")
 
     def abandoned_server(self, ip: Address) -> str:
         """Like ``remaining_user``, but describe only a storage setting or a server in an abandoned subnet."""
@@ -189,10 +192,10 @@ def _describe(reference: AddressReference) -> str:
     return f"{reference.member.name}:{reference.line} still contains {reference.address}"
 
 
-def _unknown_devices(state: SiteState, segments: Iterable[Segment], *, knows_users: bool) -> Iterator[str]:
+def _unknown_devices(state: SiteState, segments: Iterable[Segment], guests: Sequence[GuestDevice], *, knows_users: bool) -> Iterator[str]:
     """Describe each sign that a broadcast domain has a device whose addresses the input does not show.
 
-    Unless ``knows_users`` is true, any trunk and any bridge for guests counts as such a sign.
+    Unless ``knows_users`` is true, any trunk counts as such a sign.
     """
     domain = state.switching.domain(segments)
     if not domain or any(segment.switch not in state.switches for segment in domain):
@@ -211,15 +214,18 @@ def _unknown_devices(state: SiteState, segments: Iterable[Segment], *, knows_use
                 continue
             if port.is_guess or host.configuration is None or host.has_unknown_address:
                 yield f"the input does not show the port and all addresses of {host.name}"
-            elif not knows_users and _may_connect_guests(host, segment.vlan):
+            elif _may_connect_guests(host, card.name, port.tag(segment.vlan), guests):
                 yield f"guests of {host.name} may still use the old addresses"
 
 
-def _may_connect_guests(host: Host, vlan: int) -> bool:
-    """Return whether a bridge of a host may connect guests to a VLAN."""
-    for bridge in host.device.bridges.values():
-        for name in bridge.ports:
-            port = host.tracer.interfaces.get(name)
-            if port is None or port.kind != "vlan" or port.vlan in {None, vlan}:
+def _may_connect_guests(host: Host, card: str, tag: int | None, guests: Sequence[GuestDevice]) -> bool:
+    """Return whether a guest may send through a card with a tag. Without ``guests``, any bridge counts."""
+    tags = () if tag is None else (tag,)
+    devices = [(guest.bridge, guest.tags) for guest in guests]
+    if not devices or any(bridge not in host.device.bridges for bridge, _ in devices):
+        devices = list(product(host.device.bridges, ((), tags)))
+    for bridge, guest_tags in devices:
+        for attachment in host.tracer.from_guest(bridge, guest_tags):
+            if (attachment.port, attachment.tags) == (card, tags):
                 return True
     return False

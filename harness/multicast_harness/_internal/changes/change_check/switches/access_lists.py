@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from ipaddress import ip_network
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
@@ -16,7 +16,7 @@ from multicast_harness._internal.site.access_lists import (
 )
 from multicast_harness._internal.site.devices import AclEntry, Port, RoutedInterface
 from ..line_diff import SettingChange
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, PossibleDrop
 from .change import SwitchChange
 from .loss_findings import Finding
 from .service_ports import CLIENT_PORTS, CLUSTER_TCP_PORTS, CLUSTER_UDP_PORTS
@@ -64,7 +64,8 @@ class StricterList:
         else:
             example = f", such as {self.example}" if self.example else ""
             reason = f"the access list of {name} may drop traffic that is not simulated{example}{hint}"
-            yield from switch.unverified(self.changes, reason)
+            for item in switch.unverified(self.changes, reason):
+                yield PossibleDrop(**asdict(item), host=switch.name, port=name)
 
     @property
     def keeps_other_traffic(self) -> bool:

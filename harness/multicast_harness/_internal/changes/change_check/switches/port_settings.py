@@ -35,6 +35,9 @@ _RESOLVED = frozenset({"name", "trunk_groups", "native_tagged", "separate_bridge
 _MEMBER_FIELDS = {"vlan": "vlan", "native": "native", "vlans": "allowed", "mtu": "mtu"}
 """The fields in which a member must match its LAG, by their keys in ``Port.lines``."""
 _LAG_KEYS = ("members", "mode", "lacp")
+_GENEROUS_LIMITS = {"percent": 0.5, "pps": 500, "bps": 5_000_000}
+"""The storm control levels that are far above the multicast of neighbour discovery and VRRP."""
+_LITTLE_MULTICAST = "the cluster uses unicast, and other multicast is assumed to stay below this limit"
 _BLANK_PORT = "a port that has no description and only default settings is assumed to be unused"
 _SPARE_PORT = "a port that is described as spare or is in a parking VLAN is assumed to be unused"
 
@@ -331,7 +334,12 @@ def _restrictions(switch: SwitchChange, before: Port, after: Port) -> Iterator[F
     """Report a new storm control level, and each changed flag that does not merely lift a restriction."""
     if after.storm_control is not None and after.storm_control != before.storm_control:
         reason = f"the packet rate on {before.name} is unknown, so storm control may drop traffic"
-        yield from switch.unverified(_lines(switch, before, after, "storm_control"), reason)
+        changes = _lines(switch, before, after, "storm_control")
+        is_generous = after.storm_control.level >= _GENEROUS_LIMITS[after.storm_control.unit]
+        if is_generous and not switch.inventory.cluster_uses_multicast:
+            yield switch.assumption(changes, _LITTLE_MULTICAST)
+        else:
+            yield from switch.unverified(changes, reason)
     for flag in PORT_FLAGS:
         old_value, new_value = getattr(before, flag.key), getattr(after, flag.key)
         is_lifted = bool(flag.restriction) and not new_value

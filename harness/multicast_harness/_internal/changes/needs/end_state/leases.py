@@ -11,7 +11,7 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.automatic_ipv6 import automatic_ipv6_interfaces
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from ..assessment import Assessment
-from ..state import SiteState
+from ..state import SiteState, link_addresses, parse_address
 from ..switching import reachable_vlans
 from .gateways import Gateways
 from .subnets import configured_nodes, is_internal
@@ -19,6 +19,7 @@ from .subnets import configured_nodes, is_internal
 _UNSPECIFIED = IPv4Interface("0.0.0.0/32")
 _GLOBAL_UNICAST, _DEFAULT_ROUTE = IPv6Network("2000::/3"), IPv6Network("::/0")
 _SLAAC_PREFIX_LENGTH = 64
+_NO_SLAAC = "the input shows no IPv6 on the networks that the nodes leave, so they are assumed to have none"
 
 
 class _DhcpClient(Host):
@@ -61,11 +62,22 @@ def default_slaac_limits(old: Assessment, new: Assessment) -> Iterator[tuple[Ass
         for address in old_host.addresses:
             kept = host.find(address.value.ip)
             name = kept.interface if kept else address.interface
-            if name not in host.exits or not _may_use_advertisements(old, old_host, address):
+            if name not in host.exits:
                 continue
             if problem := gateways.why_lease_is_uncertain(host, name, address.interface):
                 reason = f"{host.name} may lose the IPv6 router that its kernel uses by default: {problem}"
-                yield AssumptionCode.DHCP_SERVER, reason
+                if _may_use_advertisements(old, old_host, address) or _depends_on_dns(new.state):
+                    yield AssumptionCode.DHCP_SERVER, reason
+                else:
+                    yield AssumptionCode.NETWORK_PLACEMENT, _NO_SLAAC
+
+
+def _depends_on_dns(state: SiteState) -> bool:
+    """Return whether a ring or the quorum device has a name, which may lead to an automatic IPv6 address."""
+    config, device = state.config, state.config.quorum.device
+    if device is not None and parse_address(device.host) is None:
+        return True
+    return any(None in link_addresses(config, node).values() for node in state.running)
 
 
 def _may_use_advertisements(assessment: Assessment, host: Host, address: OwnAddress) -> bool:

@@ -14,6 +14,7 @@ from ..delivery import Connection, ConnectionOutcome, Health, TracedRoute
 from ..state import SiteState
 from .corosync_hosts import name_outcomes, own_token_outcomes
 from .gateways import Gateways
+from .guest_vlans import GUEST_VLANS, GuestVlans
 from .subnets import Subnets
 
 
@@ -65,6 +66,12 @@ def end_state_needs(old: Assessment, new: Assessment) -> tuple[dict[str, NeedRes
     """Return the needs of OLD and of NEW by their names, including those that the user has excluded."""
     before = {name: need.result(name, {}) for name, need in _requirements(old, old).items()}
     after = {name: need.result(name, before) for name, need in _requirements(old, new).items()}
+    guests = _Requirements("access to the guests' VLANs")
+    for vlan, outcome in GuestVlans(old.state, new.state).outcomes():
+        guests.outcomes[GUEST_VLANS, str(vlan)] = outcome
+    if guests.outcomes:
+        before[GUEST_VLANS] = _Requirements(guests.title).result(GUEST_VLANS, {})
+        after[GUEST_VLANS] = guests.result(GUEST_VLANS, before)
     return before, after
 
 
@@ -92,6 +99,9 @@ def _requirements(old: Assessment, current: Assessment) -> dict[str, _Requiremen
     for node, outcome in own_token_outcomes(current):
         empty = _Requirements("the token that a surviving node sends to itself")
         needs.setdefault("own-token", empty).outcomes[node, "own token"] = outcome
+    for node, outcome in current.refresh_outcomes().items():
+        empty = _Requirements("refresh of the group memberships")
+        needs.setdefault("memberships", empty).outcomes[node, "memberships"] = outcome
     return needs
 
 

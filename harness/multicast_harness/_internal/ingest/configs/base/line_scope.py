@@ -51,7 +51,7 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
         subjects = _named_subjects(device, clause)
     return LineScope(
         subjects=subjects,
-        trusted_ports=_trusted_ports(ledger) if _ARP_INSPECTION.match(clause.text) else frozenset(),
+        trusted_ports=arp_trusted_ports(ledger) if _ARP_INSPECTION.match(clause.text) else frozenset(),
         is_routed_only=_VLAN_INTERFACE.match(str(clause)) is not None,
         is_uniform=not subjects and rule is None and not _may_name_subject(device, clause),
         rule=rule,
@@ -83,7 +83,7 @@ def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:
     return frozenset(names)
 
 
-def _trusted_ports(ledger: LineCoverage) -> frozenset[str]:
+def arp_trusted_ports(ledger: LineCoverage) -> frozenset[str]:
     """Return the ports and LAGs whose ARP packets a switch does not inspect."""
     names: set[str] = set()
     for line in ledger.lines:

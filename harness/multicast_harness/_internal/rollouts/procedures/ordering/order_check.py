@@ -20,6 +20,7 @@ from .reconvergence import reconvergence_assumptions
 from .search import Goal, Order, OrderSearch
 from .steps import StepAction
 from .syntax import StepParser
+from .transients import list_phases
 from .vpc_suspension import suspension_assumptions
 
 _LABEL = "a step of the change"
@@ -32,10 +33,12 @@ def check_order(old: SiteState, new: SiteState, source: str) -> OrderFindings:
     if order.harm and order.transitions:
         return OrderFindings(unverified=(_report_unsafe_order(order, old, new, source),))
     doubts = tuple(dict.fromkeys(_possible_outages(order)))
+    has_interruptions = any(map(list_phases, order.transitions))
+    findings = OrderFindings(unverified=doubts, has_interruptions=has_interruptions)
     if not order.harm and _stops_running_node(order, old):
         note = f"Quorum holds only if corosync is stopped on each node while its links change; {_REHEARSE}."
-        return OrderFindings(unverified=doubts, notes=(note,))
-    return OrderFindings(unverified=doubts)
+        return replace(findings, notes=(note,))
+    return findings
 
 
 def _possible_outages(order: Order) -> Iterator[Unverified]:

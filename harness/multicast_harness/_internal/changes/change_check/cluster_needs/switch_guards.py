@@ -1,0 +1,170 @@
+"""Evaluate port security, ARP inspection and the routers' access lists with the nodes' known addresses."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator
+
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.crossings import traced_routes
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.changes.needs.hops import PortHop
+from multicast_harness._internal.changes.needs.packets import denies_packet, describe_packet
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.switching import outer_tag
+from multicast_harness._internal.ingest.configs.base.line_scope import arp_trusted_ports
+from multicast_harness._internal.ingest.configs.switches.sender_checks import (
+    AddressLimit,
+    read_address_limits,
+    read_inspected_vlans,
+)
+from multicast_harness._internal.ingest.configs.switches.setting_index import SettingIndex
+from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.ingest.site_network.switches import Switch
+from multicast_harness._internal.net.protocols.firewall.conditions import Field
+from multicast_harness._internal.site.access_lists import denies
+from multicast_harness._internal.site.devices import VlanFilter, vlan_subject
+from ..needs_check import NeedsCheck
+from ..rejections import Rejection
+
+_TITLE = "Filters of the switches"
+_Fault = tuple[Hashable, Rejection]
+"""A fault, with a key that identifies it in both versions."""
+
+
+def guard_rejections(needs: NeedsCheck) -> Iterator[Rejection]:
+    """Yield the faults that the filters of the switches cause in NEW, but not in OLD."""
+    for find_faults in (_inspected_addresses, _overfull_ports, _unrouted_nodes, _denied_needs):
+        faults = dict(find_faults(needs.after))
+        if faults:
+            existing = dict(find_faults(needs.before))
+            yield from (fault for key, fault in faults.items() if key not in existing)
+
+
+def sufficient_limit_lines(state: SiteState) -> set[tuple[str, int]]:
+    """Return the port security lines that apply only to cards which send from a single MAC address."""
+    lines = set()
+    for switch in state.switches.values():
+        limits = read_address_limits(_index(switch))
+        sufficient = set()
+        for port, host, card in _limited_cards(state, switch, limits):
+            is_parent = any(other.parent == card for other in host.tracer.interfaces.values())
+            is_plain = not is_parent and not host.tracer.interfaces[card].master
+            if is_plain and not host.tracer.masters(card) and not state.shared_addresses:
+                sufficient.add(port)
+        ledger = switch.configuration.ledger
+        for port in sufficient:
+            for number in limits[port].lines:
+                if sufficient.issuperset(ledger.subjects(Line(number=number, text=""))):
+                    lines.add((ledger.source, number))
+    return lines
+
+
+def _index(switch: Switch) -> SettingIndex:
+    return SettingIndex(switch.configuration.device, switch.configuration.ledger)
+
+
+def _fault(switch: Switch, line: int, reason: str) -> Rejection:
+    return Rejection.at(_TITLE, reason, switch.configuration.ledger.source, line)
+
+
+def _limited_cards(
+    state: SiteState, switch: Switch, limits: dict[str, AddressLimit]
+) -> Iterator[tuple[str, Host, str]]:
+    """Yield the port, the host and the card at each known link that has an address limit."""
+    for card, port in state.switching.port_of.items():
+        cable, host = state.cables[card], state.hosts[card.host]
+        if cable.switch == switch.name and cable.port and not port.is_guess and host.configuration:
+            name = switch.group(cable.port).name
+            if name in limits:
+                yield name, host, card.name
+
+
+def _overfull_ports(assessment: Assessment) -> Iterator[_Fault]:
+    """Yield the ports that learn one address, although a node shares them with its guests."""
+    for switch in assessment.state.switches.values():
+        limits = read_address_limits(_index(switch))
+        for port, host, card in _limited_cards(assessment.state, switch, limits):
+            for bridge in host.device.bridges:
+                is_bridged = any(attachment.port == card for attachment in host.tracer.from_guest(bridge))
+                if is_bridged and limits[port].maximum == 1:
+                    reason = (
+                        f"port security permits one MAC address on {port} of {switch.name}, "
+                        f"but {host.name} shares that port with the guests of {bridge}"
+                    )
+                    yield switch.name, _fault(switch, limits[port].lines[0], reason)
+
+
+def _inspected_addresses(assessment: Assessment) -> Iterator[_Fault]:
+    """Yield the static addresses on untrusted ports, for which DHCP snooping learns no binding."""
+    state = assessment.state
+    for switch in state.switches.values():
+        inspected = read_inspected_vlans(_index(switch))
+        if not inspected:
+            continue
+        trusted = arp_trusted_ports(switch.configuration.ledger)
+        for node, port, vlan in _static_senders(state, switch):
+            if vlan in inspected and trusted.isdisjoint((port, switch.group(port).name)):
+                reason = (
+                    f"ARP inspection in VLAN {vlan} drops the ARP packets of {node}, whose static address "
+                    f"has no binding; trust {switch.group(port).name} on {switch.name}"
+                )
+                yield (switch.name, vlan), _fault(switch, inspected[vlan], reason)
+
+
+def _static_senders(state: SiteState, switch: Switch) -> Iterator[tuple[str, str, int]]:
+    """Yield the node, the port and the VLAN at which each static IPv4 address enters a switch."""
+    for host in configured_nodes(state):
+        paths = []
+        for address in host.addresses:
+            if address.value.version == 4:
+                paths += host.exits[address.interface]
+        for path in paths:
+            for card, port in state.switching.carriers(host.name, path.uplink):
+                cable, vlan = state.cables[card], port.vlan(outer_tag(path))
+                if vlan and cable.switch == switch.name and cable.port and not port.is_guess:
+                    yield host.name, cable.port, vlan
+
+
+def _routed_filters(assessment: Assessment, host: Host) -> Iterator[tuple[Switch, int, int, VlanFilter]]:
+    """Yield the switch, the VLAN, the line and the list of each filter on a gateway of a host."""
+    state = assessment.state
+    for route in host.routes:
+        if route.gateway is None:
+            continue
+        for name in state.switching.address_owners.get(route.gateway, ()):
+            switch = state.switches[name]
+            for number, vlan_filter in switch.device.vlan_filters.items():
+                subjects = switch.configuration.ledger.subjects(Line(number=number, text=""))
+                for segment in assessment.tracer.entrance(host, route.interface).segments:
+                    if vlan_filter.routed and vlan_subject(segment.vlan) in subjects:
+                        yield switch, segment.vlan, number, vlan_filter
+
+
+def _unrouted_nodes(assessment: Assessment) -> Iterator[_Fault]:
+    """Yield the nodes whose gateway denies all their packets."""
+    for host in configured_nodes(assessment.state):
+        addresses = [int(own.value.ip) for own in host.addresses if own.value.version == 4]
+        for switch, vlan, line, vlan_filter in _routed_filters(assessment, host):
+            field = Field.SOURCE if vlan_filter.routed == "in" else Field.DESTINATION
+            if addresses and all(denies(vlan_filter.entries, {field: (ip, ip)}) for ip in addresses):
+                reason = f"the access list of VLAN {vlan} on {switch.name} routes no packet of {host.name}"
+                yield host.name, _fault(switch, line, reason)
+
+
+def _denied_needs(assessment: Assessment) -> Iterator[_Fault]:
+    """Yield the routed needs, such as a remote quorum device, whose packets a gateway denies."""
+    filters = []
+    for host in configured_nodes(assessment.state):
+        filters += _routed_filters(assessment, host)
+    if not filters:
+        return
+    for need, connection, route in traced_routes(assessment.state):
+        crossed = {(hop.vlan, hop.routed) for hop in route.hops if isinstance(hop, PortHop)}
+        for switch, vlan, line, vlan_filter in filters:
+            if (vlan, vlan_filter.routed) in crossed and denies_packet(vlan_filter.entries, route.packet):
+                reason = (
+                    f"the access list of VLAN {vlan} on {switch.name} denies "
+                    f"{describe_packet(route.packet)}, which {connection.sender} needs for {need.title}"
+                )
+                yield (need.name, connection.sender), _fault(switch, line, reason)
