@@ -10,12 +10,13 @@ from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
-from .line_diff import EndangeredNeed, Unverified
+from .line_diff import Downtime, EndangeredNeed, Unverified
 from .losses import PossibleLoss
 
 Doubt = Unverified | Assumption
 
 _LOCATION = re.compile(r"(?P<file>.+?)(?::(?P<first>\d{1,9})(?:-(?P<last>\d{1,9}))?)?", re.DOTALL)
+_DOWNTIME = "downtime"
 _MAX_OPTIONS = 20
 """The maximum number of ``--accept`` options that a next step prints without ``--all``."""
 _NAME_TOOL = "add --network-tool with the tool that `dpkg -l ifupdown ifupdown2` shows"
@@ -57,6 +58,8 @@ class Acceptance:
         """
         if self.option == selector(doubt):
             return True  # The location may be inside an archive, where no path exists.
+        if self.option == _DOWNTIME and isinstance(doubt, Downtime):
+            return True
         if doubt.code is not None or not doubt.file:
             return False
         is_in_file = Path(doubt.file).absolute() in self.files

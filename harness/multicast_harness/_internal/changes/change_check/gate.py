@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import cached_property, partial
 from ipaddress import IPv6Address
 
@@ -30,6 +30,7 @@ from .cluster_check import ClusterCheck, ClusterComparison, IsRepaired
 from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
 from .cluster_needs.guests import guest_rejections
+from .cluster_needs.known_paths import with_known_paths
 from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
@@ -40,7 +41,7 @@ from .ignored_changes import ignored_change_notes
 from .inputs.recorded_faults import summarise_recorded_faults
 from .inputs.snapshot_files import input_findings
 from .inventory import Inventory
-from .line_diff import SettingChange, Unverified
+from .line_diff import EndangeredNeed, SettingChange, Unverified
 from .losses import ConnectivityLoss
 from .matched_lags import MatchedLags, find_matched_lags
 from .needs_check import NeedOptions, check_needs
@@ -48,7 +49,13 @@ from .network_assumptions import draft_in_vlan, network_assumptions
 from .network_models import SimulatedNetwork
 from .networks import Networks
 from .pairing import pair_devices, with_current_cards
-from .rejections import Rejection, cluster_rejections, firewalld_rejections
+from .rejections import (
+    Rejection,
+    cluster_rejections,
+    firewalld_rejections,
+    line_rejections,
+    netplan_rejections,
+)
 from .simulation_limits import are_fully_modelled, find_obstacles, has_real_workload, why_inconclusive
 from .site import Deployment, OtherLink, current_site, planned_site, switch_pairs
 from .switches.change import is_setting
@@ -193,7 +200,7 @@ class ChangeCheck:
             self.networks, cluster, self._topologies(), has_cluster_config=self._today.cluster is not None
         )
 
-        rejections = tuple(self._rejections())
+        rejections = (*self._rejections(), *line_rejections(findings))
         responsible = responsible_places(comparisons, cluster, rejections, self._new)
         return CheckResult(
             comparisons=tuple(comparisons),
@@ -285,7 +292,9 @@ class ChangeCheck:
         findings += self._cluster_findings(comparisons, cluster)
         findings += self._obstructed_changes()
         findings += flooding_assumptions(comparisons, self._planned.hosts)
-        findings += [stale.finding for stale in self._stale_versions if not stale.is_refused]
+        for stale in self._stale_versions:
+            if not stale.is_refused:
+                findings.append(EndangeredNeed(**asdict(stale.finding) | {"remedy": "raise config_version"}))
         sites = self._before, self._after
         if self.needs is None:
             return [*findings, *address_doubts(sites, self._hosts, self._vlan)]
@@ -392,6 +401,7 @@ class ChangeCheck:
         if self._today.cluster:
             yield from cluster_rejections(self._before, self._after, self._stale_versions, self._blame)
         yield from firewalld_rejections(self._before, self._after)
+        yield from netplan_rejections(self._before, self._after)
         yield from lag_count_rejections(self._switches.values())
         if self.needs is not None:
             yield from guard_rejections(self.needs)
@@ -411,7 +421,7 @@ class ChangeCheck:
         if self._vlan is not None and not is_cluster_vlan_known:
             cluster_draft = draft_in_vlan(site, self._vlan, detected=cluster_draft, source=self._cluster_file)
         addresses = {node.name: node.address for node in cluster_draft.nodes}
-        return Inventory(
+        inventory = Inventory(
             switches=site.switches,
             hosts=site.hosts,
             cables=discover_links(site.devices, site.evidence.neighbours, addresses),
@@ -419,6 +429,7 @@ class ChangeCheck:
             cluster_uses_multicast=not self._unicast_transport,
             only_vlan=self._vlan,
         )
+        return inventory if self.needs is None else with_known_paths(inventory, self.needs, self._after)
 
     @cached_property
     def _planned(self) -> Deployment:

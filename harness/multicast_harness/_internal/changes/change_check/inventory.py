@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum, auto
 from functools import cached_property
 
@@ -71,6 +71,12 @@ class Inventory:
     cluster: Draft
     cluster_uses_multicast: bool
     only_vlan: int | None = None
+    card_ports: frozenset[tuple[str, str]] = frozenset()
+    """The known ports and LAGs of all cards of the nodes, including those without a corosync link."""
+    is_on_link: bool = False
+    """Whether the needs show that no node sends the cluster's traffic to a router."""
+    idle_trunks: Mapping[tuple[str, str], set[int]] = field(default_factory=dict)
+    """The VLANs of each port in which nothing indicates a device behind it."""
 
     @property
     def cluster_vlan(self) -> int:
@@ -325,6 +331,8 @@ class Inventory:
         """Whether cluster traffic may depend on other routes than those between VXLAN tunnel endpoints."""
         if any(map(_filters_bridged_traffic, self.switches.values())):
             return True
+        if self.is_on_link:
+            return False
         # The node list has no prefix lengths, so addresses in different /24 networks count as routed.
         subnets = set()
         for node in self.cluster.nodes:

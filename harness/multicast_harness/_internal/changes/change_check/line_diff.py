@@ -293,3 +293,13 @@ def _ordered_list(clause: Clause) -> tuple[str, ...]:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class EndangeredNeed(Unverified):
     """A doubt that no review of the files can settle. ``--accept`` takes its code, but is never advised."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FaultyLine(Unverified):
+    """A setting that certainly cannot work as it is written. It fails the check."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Downtime(Unverified):
+    """An interruption during the rollout only. ``--accept downtime`` accepts it, as does its location."""

@@ -26,7 +26,7 @@ from ..needs.lost_multicast import with_lost_multicast
 from ..needs.reloading import reload_rejection
 from ..needs.running_state import with_listed_interfaces
 from ..needs.state import SiteState, cluster_nodes
-from .line_diff import EndangeredNeed, Unverified
+from .line_diff import Downtime, EndangeredNeed, Unverified
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -300,10 +300,10 @@ class NeedsCheck:
         leaving = [node for node in cluster_nodes(old) if node not in cluster_nodes(new)]
         if leaving:
             reason = f"the node list no longer contains {join_names(leaving)}; stop corosync there first"
-            yield Unverified(file=self.source, reason=reason)
+            yield Downtime(file=self.source, reason=reason)
         if rejection := reload_rejection(old, new):
             reason = f"corosync rejects a reload, because {rejection}; every node needs a restart"
-            yield Unverified(file=self.source, reason=reason)
+            yield Downtime(file=self.source, reason=reason)
         yield from self._order_findings.unverified
 
     def order_notes(self) -> Iterator[str]:

@@ -7,12 +7,14 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
+from multicast_harness._internal.ingest.configs.linux.netplan import find_yaml_error
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.secrets import redact
 from ..needs.cluster_versions import version_errors
 from .blame import Blame, Culprit
 from .config_version import StaleVersion
+from .line_diff import FaultyLine
 
 _MAX_PARSES = 200
 """The limit on the partly reverted files that are parsed to find the lines that make a file invalid."""
@@ -71,6 +73,23 @@ def firewalld_rejections(before: Site, after: Site) -> Iterator[Rejection]:
                     responsible=(Culprit(file=file.name, line=error.line, change=""),),
                     consequence=f"firewalld cannot load {file.name}",
                 )
+
+
+def netplan_rejections(before: Site, after: Site) -> Iterator[Rejection]:
+    """Yield the new and changed files of netplan that are not well-formed YAML."""
+    old_texts = {file.text for file in before.files}
+    for file in after.files:
+        is_netplan = file.path.parent.name == "netplan" and file.path.suffix == ".yaml"
+        if is_netplan and file.text not in old_texts and (line := find_yaml_error(file.text)):
+            reason = f"netplan cannot load {file.path}, because line {line} is not valid YAML"
+            yield Rejection.at("Network configuration", reason, str(file.path), line)
+
+
+def line_rejections(findings: Sequence[object]) -> Iterator[Rejection]:
+    """Yield the findings about settings that cannot work."""
+    for finding in findings:
+        if isinstance(finding, FaultyLine):
+            yield Rejection.at("Faulty setting", finding.reason, finding.file, finding.line)
 
 
 def _invalid_lines(name: str, blame: Blame) -> tuple[Culprit, ...]:

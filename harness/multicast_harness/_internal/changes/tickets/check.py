@@ -20,6 +20,7 @@ from ..change_check.blame import Culprit
 from ..change_check.check_result import CheckResult
 from ..change_check.line_diff import Unverified
 from ..change_check.report import ChangeReport
+from ..needs.end_state.guest_vlans import GUEST_VLANS
 from .planner import Check, Planner, Snapshot, switch_files
 from .report import TicketReport, report_fields
 
@@ -198,6 +199,19 @@ def _with_intermediate_doubts(final: ChangeReport, steps: Sequence[ChangeReport]
     return replace(final.result, unverified=tuple(unverified), assumptions=tuple(assumptions))
 
 
+def _without_guest_vlans(result: CheckResult) -> CheckResult:
+    """Omit the need that only the final state can meet, because the ports get a VLAN one at a time."""
+    if result.needs is None:
+        return result
+    changes = [change for change in result.needs.changes if change.latest.name != GUEST_VLANS]
+    omitted = {str(change) for change in result.needs.changes if change not in changes}
+    return replace(
+        result,
+        needs=replace(result.needs, changes=tuple(changes)),
+        unverified=tuple(doubt for doubt in result.unverified if doubt.reason not in omitted),
+    )
+
+
 def _identity(doubt: Doubt) -> Hashable:
     """Return a value that differs between two doubts if accepting or exempting one leaves the other open."""
     if isinstance(doubt, Unverified):
@@ -277,7 +291,7 @@ class TicketCheck:
         """Check each state until one fails. Return the reports and the command that caused the failure."""
         planner, reports = Planner(self.site), []
         for command in planner.activations(ticket.commands):
-            reports.append(self.evaluate(planner.check(self.check)))
+            reports.append(self.evaluate(_without_guest_vlans(planner.check(self.check))))
             if reports[-1].exit_code is ExitCode.FAILED:
                 text = quote(command.text)
                 return reports, Culprit(file=command.file, line=command.line, change="", text=text)

@@ -94,7 +94,7 @@ class DeliberateMoves:
         if self._check.comparison.are_met:
             if self._is_new_firewall(loss):
                 return code.assumption(file=file, reason=_ENABLED.format(loss.device))
-            if self._moves_cable(loss):
+            if self._moves_cable(loss) or self._becomes_virtual(loss):
                 return code.assumption(file=file, reason=loss.reason + _MOVED)
             if self._is_move(loss):
                 servers = map(self._renumbering.abandoned_server, self._removed_ips(loss))
@@ -216,6 +216,8 @@ class DeliberateMoves:
                 is_covered = has_single_votes
             elif section == "nodelist.node":
                 is_covered = key.startswith(_NODE_LIST_KEYS)
+            elif (section, key) == ("quorum", "two_node"):
+                is_covered = len(old.nodes) != len(new.nodes) and new.two_node == (len(new.nodes) == 2)
             else:
                 is_covered = False
             if is_covered:
@@ -362,6 +364,14 @@ class DeliberateMoves:
             if after.name == before.name or not _can_replace(after, before):
                 return False
         return bool(cards)
+
+    def _becomes_virtual(self, loss: ConnectivityLoss) -> bool:
+        """Return whether a switch keeps a lost address as a working virtual gateway in the same VLAN."""
+        switch, ip = self._new.switches.get(loss.device), parse_address(loss.address.partition("/")[0])
+        if switch is None or ip is None or not self._works(gateway_need(ip)):
+            return False
+        interface = switch.device.routed.get(loss.port)
+        return bool(interface and interface.vlan in loss.vlans and str(ip) in interface.virtual_addresses)
 
     def _is_move(self, loss: ConnectivityLoss) -> bool:
         """Return whether a loss affects only addresses that served the needs, which are met without them."""

@@ -17,6 +17,7 @@ from ..pairing import DevicePair
 from .deliberate_moves import DeliberateMoves, Finding
 from .dependencies import LineDependencies
 from .migration import revise_migration
+from .quorum_device import new_server_lines
 from .switch_guards import sufficient_limit_lines
 
 
@@ -37,6 +38,8 @@ def revise_with_needs(
             cluster_changes += pair.changes
     revised = list(DeliberateMoves(needs, sites, cluster_changes).revise(findings))
     revised = list(_revise_port_security(revised, needs))
+    if evaluated := new_server_lines(needs, cluster_changes):
+        revised = [finding for finding in revised if _place(finding) not in evaluated]
     revised += list(needs.uncertain_needs(revised))
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()
@@ -56,10 +59,14 @@ def revise_with_needs(
     return revised
 
 
+def _place(finding: Finding) -> tuple[str, int] | None:
+    return (finding.file, finding.line) if isinstance(finding, Unverified) else None
+
+
 def _revise_port_security(findings: Sequence[Finding], needs: NeedsCheck) -> Iterator[Finding]:
     sufficient = sufficient_limit_lines(needs.new) if findings else set()
     for finding in findings:
-        if isinstance(finding, Unverified) and (finding.file, finding.line) in sufficient:
+        if isinstance(finding, Unverified) and _place(finding) in sufficient:
             reason = "the card on this port is assumed to send only from its own MAC address"
             yield replace(finding, reason=reason).out_of_scope()
         else:

@@ -12,7 +12,7 @@ from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.flows import parse_named_flow
 from multicast_harness._internal.ingest.address_references import new_migration_network
 from multicast_harness._internal.ingest.load import Site
-from ..line_diff import Unverified
+from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
 from .deliberate_moves import Finding
@@ -42,15 +42,19 @@ def _doubts(
     for node in needs.new.running:
         addresses = [address for address in needs.new.hosts[node].addresses if address.value.ip in network]
         if len(addresses) != 1:
-            yield replace(
-                finding, reason=f"{node} needs exactly one address in the migration network {network}"
-            )
+            host = needs.new.hosts[node]
+            kind = FaultyLine if host.configuration and not host.has_unknown_address else Unverified
+            reason = f"{node} needs exactly one address in the migration network {network}"
+            yield kind(file=finding.file, reason=reason)
             return
     setting = needs.new.setting
     flows = (*setting.flows, parse_named_flow(f"tcp:{network}:22"))
     state = replace(needs.new, setting=replace(setting, flows=flows))
     for name, need in Assessment(state).needs.items():
         if name not in needs.after.needs and need.health is not Health.HEALTHY:
-            yield replace(finding, reason=f"SSH in the migration network is {need.health}: {need.reason}")
+            kind = FaultyLine if need.health is Health.BROKEN and not need.is_guess else Unverified
+            yield kind(
+                file=finding.file, reason=f"SSH in the migration network is {need.health}: {need.reason}"
+            )
     dependencies = LineDependencies((needs.old, state), sites, needs.cablings.possible_ports, traced_routes)
     yield from dependencies.doubts([state])

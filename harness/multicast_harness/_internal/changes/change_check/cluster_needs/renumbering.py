@@ -192,7 +192,9 @@ def _describe(reference: AddressReference) -> str:
     return f"{reference.member.name}:{reference.line} still contains {reference.address}"
 
 
-def _unknown_devices(state: SiteState, segments: Iterable[Segment], guests: Sequence[GuestDevice], *, knows_users: bool) -> Iterator[str]:
+def _unknown_devices(
+    state: SiteState, segments: Iterable[Segment], guests: Sequence[GuestDevice], *, knows_users: bool
+) -> Iterator[str]:
     """Describe each sign that a broadcast domain has a device whose addresses the input does not show.
 
     Unless ``knows_users`` is true, any trunk counts as such a sign.

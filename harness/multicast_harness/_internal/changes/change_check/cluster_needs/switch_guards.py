@@ -1,4 +1,4 @@
-"""Evaluate port security, ARP inspection and the routers' access lists with the nodes' known addresses."""
+"""Evaluate port security, ARP inspection, BPDU guard and the routers' access lists against the nodes."""
 
 from __future__ import annotations
 
@@ -21,11 +21,13 @@ from multicast_harness._internal.ingest.configs.switches.setting_index import Se
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.switches import Switch
+from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.devices import VlanFilter, vlan_subject
 from ..needs_check import NeedsCheck
 from ..rejections import Rejection
+from ..switches.spanning_tree import guarded_ports, silent_scopes
 
 _TITLE = "Filters of the switches"
 _Fault = tuple[Hashable, Rejection]
@@ -34,7 +36,8 @@ _Fault = tuple[Hashable, Rejection]
 
 def guard_rejections(needs: NeedsCheck) -> Iterator[Rejection]:
     """Yield the faults that the filters of the switches cause in NEW, but not in OLD."""
-    for find_faults in (_inspected_addresses, _overfull_ports, _unrouted_nodes, _denied_needs):
+    checks = (_inspected_addresses, _overfull_ports, _guarded_bridges, _unrouted_nodes, _denied_needs)
+    for find_faults in checks:
         faults = dict(find_faults(needs.after))
         if faults:
             existing = dict(find_faults(needs.before))
@@ -93,6 +96,28 @@ def _overfull_ports(assessment: Assessment) -> Iterator[_Fault]:
                         f"but {host.name} shares that port with the guests of {bridge}"
                     )
                     yield switch.name, _fault(switch, limits[port].lines[0], reason)
+
+
+def _guarded_bridges(assessment: Assessment) -> Iterator[_Fault]:
+    """Yield the ports with BPDU guard to which the bridge of a node sends its BPDUs."""
+    state = assessment.state
+    for card in _bpdu_senders(state):
+        cable = state.cables.get(card)
+        if cable is None or cable.is_guess or not cable.port or cable.switch not in state.switches:
+            continue
+        switch = state.switches[cable.switch]
+        port = switch.group(cable.port)
+        if port.name in guarded_ports(switch.configuration) - silent_scopes(switch.configuration):
+            reason = f"BPDU guard disables {port.name} on {switch.name}, as a bridge of {card.host} runs STP"
+            yield card, _fault(switch, port.line("port"), reason)
+
+
+def _bpdu_senders(state: SiteState) -> Iterator[Card]:
+    for host in configured_nodes(state):
+        for name, bridge in host.device.bridges.items():
+            if bridge.settings.get("stp") or bridge.settings.get("rstp"):
+                untagged = [each for each in sorted(host.tracer.from_guest(name)) if not each.tags]
+                yield from (Card(host.name, attachment.port) for attachment in untagged)
 
 
 def _inspected_addresses(assessment: Assessment) -> Iterator[_Fault]:

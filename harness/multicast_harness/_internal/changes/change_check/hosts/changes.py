@@ -35,11 +35,14 @@ from ..cluster_check import ClusterComparison
 from ..host_ports import HostPorts
 from ..inputs.snapshot_files import UNNAMED_HOST
 from ..inventory import Inventory
-from ..line_diff import SettingChange, Unverified
+from ..line_diff import FaultyLine, SettingChange, Unverified
 from ..losses import ConnectivityLoss, MovedGateway
 from ..pairing import DevicePair
+from ..site import switch_pairs
+from ..switches.link_aggregation import VPC_PLATFORM
 from .addressing import without_prefix
 from .cluster_lines import unverified_cluster_lines
+from .combinations import VLAN_MTU
 from .differences import HostDifference, Severity, Surroundings
 from .firewalld import firewalld_findings, is_compared_zone
 from .name_resolution import name_findings
@@ -85,7 +88,8 @@ def host_findings(
     file_of = _files_by_configuration((*old_site.files, *new_site.files))
     firewall_words = _firewall_words(new_site)
     vnets = vnet_vlans(new_site)
-    packet_limits = _packet_limits([pair.new.device for pair in pairs if pair.new.platform.profile])
+    packet_limits = _packet_limits(pairs, inventory)
+    is_routed = inventory.is_routed and not inventory.is_on_link
     for pair in pairs:
         is_switch = bool(pair.old.platform.profile)
         if is_switch or pair.old is pair.new:
@@ -104,7 +108,7 @@ def host_findings(
             matched_bonds={bond for source, bond in matched_bonds if source == pair.new.ledger.source},
         )
         host = _HostChange(pair, old=file_of[id(pair.old)], new=file_of[id(pair.new)])
-        yield from host.findings(host_changes, surroundings, is_routed=inventory.is_routed)
+        yield from host.findings(host_changes, surroundings, is_routed=is_routed)
 
 
 def _files_by_configuration(files: Sequence[InputFile]) -> dict[int, InputFile]:
@@ -197,14 +201,18 @@ def _cluster_bridges(host: Configuration, inventory: Inventory) -> set[str]:
     return bridges
 
 
-def _packet_limits(switches: Sequence[Device]) -> dict[int, set[int]]:
+def _packet_limits(pairs: Sequence[DevicePair], inventory: Inventory) -> dict[int, set[int]]:
     """Return the VLANs of the ports that have each maximum packet size."""
     limits: dict[int, set[int]] = {}
-    for switch in switches:
+    for switch_name, pair in switch_pairs(pairs).items():
+        switch = pair.new.device
         resolved = switchports(switch)
         for name, port in switch.ports.items():
             group = resolved.get(port.lag) or resolved.get(name, port)
-            limits.setdefault(switch.max_packet_size(port), set()).update(member_vlans(group))
+            if port.is_down or (group.is_peer_link and switch.platform == VPC_PLATFORM):
+                continue
+            vlans = member_vlans(group).difference(inventory.idle_trunks.get((switch_name, name), ()))
+            limits.setdefault(switch.max_packet_size(port), set()).update(vlans)
     return limits
 
 
@@ -355,8 +363,10 @@ class _HostChange:
     def _unverified_culprits(self, difference: HostDifference, site: Surroundings) -> Iterator[Unverified]:
         """Report the lines that cause a difference, or the whole file if no line can be singled out."""
         whole_file = Culprit(file=str(self._new.path), line=0, change="")
+        # The files of a node are complete, so no other file raises the MTU of the parent.
+        kind = FaultyLine if difference.subject == VLAN_MTU and site.has_cluster else Unverified
         for culprit in self._culprits(difference, site) or [whole_file]:
-            yield Unverified(
+            yield kind(
                 file=culprit.file,
                 line=culprit.line,
                 change="added" if culprit.change == "changed" else culprit.change,

@@ -50,6 +50,7 @@ _LineKey = tuple[Hashable, str, str]
 """The table of a line, its text, and the text of the rule that starts on it."""
 _LOGIN_PORTS = (22, 8006)
 _NOT_CHECKED = "TCP services are not checked"
+_INVALID = "the node is assumed to need no incoming packets that belong to no valid connection"
 _OUTBOUND = (
     "the firewall drops outgoing or forwarded TCP connections, which fencing, storage or guests may need"
 )
@@ -406,6 +407,9 @@ def _exemptions(nodes: Sequence[str] | None, *, is_simulated: bool) -> list[Fire
     rules = []
     if nodes is not None:
         rules += _unneeded_tcp(nodes)
+        arrives = NameCondition(field=Field.OUT_INTERFACE, names=("",))
+        is_invalid = NameCondition(field=Field.STATE, names=("invalid",))
+        rules.append(FirewallRule(text=_INVALID, conditions=(arrives, is_invalid)))
     if is_simulated:
         rules += _simulated_traffic()
     return rules

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import asdict
 from typing import NamedTuple
 
 from multicast_harness._internal.ingest.draft.switches.spanning_tree import blocking_time_s
@@ -10,7 +11,7 @@ from multicast_harness._internal.scenario.sections.switch_tree import MIGRATE_TI
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_trees import PortTree, port_tree
-from ..line_diff import SettingChange
+from ..line_diff import Downtime, SettingChange
 from .change import SwitchChange
 from .fabric import is_enabled
 from .loss_findings import Finding
@@ -24,6 +25,7 @@ class _Risk(NamedTuple):
 
     reason: str
     changes: list[SettingChange]
+    is_temporary: bool
 
 
 def delay_findings(switch: SwitchChange) -> Iterator[Finding]:
@@ -33,14 +35,18 @@ def delay_findings(switch: SwitchChange) -> Iterator[Finding]:
     """
     reasons: dict[SettingChange, str] = {}
     reasons_without_line = []
-    for reason, changes in _port_risks(switch):
+    lasting: set[SettingChange] = set()
+    for reason, changes, is_temporary in _port_risks(switch):
+        if not is_temporary:
+            lasting.update(changes)
         for change in changes:
             reasons.setdefault(change, reason)
         if not changes:
             reasons_without_line.append(reason)
 
     for change, reason in reasons.items():
-        yield change.unverified(reason)
+        finding = change.unverified(reason)
+        yield finding if change in lasting else Downtime(**asdict(finding))
     if reasons_without_line:
         yield from switch.unverified([], reasons_without_line[0])  # The whole file is reported once.
     for change in switch.lines_at(_tree_lines(switch.old), _tree_lines(switch.new)):
@@ -79,7 +85,7 @@ def _port_risk(switch: SwitchChange, before: Port, after: Port) -> _Risk | None:
         changes = [change for change in changes_in_lines if not _shares_line(switch, change)]
         if not changes:
             changes = switch.lines_about(before.name)
-        return _Risk(reason, changes)
+        return _Risk(reason, changes, is_temporary=blocking_time_s(new) <= blocking_time_s(old))
     return None
 
 

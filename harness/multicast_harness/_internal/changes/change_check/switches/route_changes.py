@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Collection
+from dataclasses import asdict
 from ipaddress import IPv4Network
 
-from ..line_diff import SettingChange
+from ..line_diff import FaultyLine, SettingChange
 from ..losses import ConnectivityLoss
 from .change import SwitchChange
 from .loss_findings import Finding
@@ -41,7 +42,16 @@ class RouteChanges:
         carried_traffic = self.old.is_connected(destination) and not self.old.is_out_of_band(destination)
         if carried_traffic and not self.new.is_connected(destination):
             return self._unconnected_route(change, destination)
-        return None
+        return self._unusable_route(change, destination)
+
+    def _unusable_route(self, change: SettingChange, destination: Destination) -> Finding | None:
+        """Report a route to a new destination whose next hop is in no connected subnet."""
+        if destination in self.old.next_hops or not self.new.lacks_subnet(destination):
+            return None
+        finding = self._unconnected_route(change, destination)
+        if isinstance(finding, ConnectivityLoss):
+            return FaultyLine(**asdict(change.unverified(finding.reason)))
+        return finding
 
     def _is_second_default(self, change: SettingChange, destination: Destination) -> bool:
         """Return whether the default route keeps its next hops, and gains another that is not a backup."""

@@ -97,6 +97,17 @@ class StaticRoutes:
         hops = self.next_hops.get(destination, set())
         return any(_is_in_any(hop, subnets) for hop in hops)
 
+    def lacks_subnet(self, destination: Destination) -> bool:
+        """Return whether all subnets of the switch are known, and none contains a next hop of a route."""
+        subnets, hops = list(_subnets(self._interfaces)), self.next_hops[destination]
+        if not subnets or not hops or self._has_dynamic_address:
+            return False
+        return not any(_is_in_any(hop, subnets) for hop in hops)
+
+    @property
+    def _has_dynamic_address(self) -> bool:
+        return any(interface.address in {"dhcp", "masked"} for interface in self._interfaces)
+
     def forwards(self, destination: Destination) -> bool:
         """Return whether a connected subnet or a route other than the default covers a destination."""
         if self.next_hops.get(destination):
@@ -145,8 +156,7 @@ class StaticRoutes:
     def resolves_recursively(self) -> bool:
         """Whether a next hop outside the connected subnets may still be reachable."""
         has_protocol = any(_PROTOCOL.search(str(clause)) for clause, _ in statements(self._configuration))
-        has_dynamic_address = any(interface.address in {"dhcp", "masked"} for interface in self._interfaces)
-        return has_protocol or has_dynamic_address
+        return has_protocol or self._has_dynamic_address
 
     def lookup(self, destination: Destination) -> set[IPv4Address]:
         """Return the next hops of the most specific route that covers a destination."""

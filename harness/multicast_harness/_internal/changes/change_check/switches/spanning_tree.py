@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from multicast_harness._internal.ingest.configs.base.classify import is_negated, rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.base.ports import parse_port_list
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.port_trees import DEFAULTS
@@ -24,6 +25,8 @@ def ports_of(device: Device, clause: Clause, subjects: Iterable[str]) -> set[str
     names = set(subjects)
     # Junos names a port by its logical unit 0.
     names.update(word.removesuffix(".0") for word in clause.text.split())
+    if device.platform == "procurve" and clause.text.startswith("spanning-tree "):
+        names.update(parse_port_list(clause.text.split()[1]) or ())
     return {name for name in names if name in device.ports or name in device.lags}
 
 

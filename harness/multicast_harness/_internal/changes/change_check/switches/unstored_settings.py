@@ -9,6 +9,7 @@ from ipaddress import IPv4Network
 
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.classify import (
+    MARKING_POLICY,
     breaks_any,
     defined_names,
     is_negated,
@@ -92,7 +93,23 @@ class UnstoredSettings:
             or self._is_harmless_script(change)
             or self._is_harmless_list_entry(change)
             or self._keeps_all_lags(change)
+            or self._only_marks(change)
         )
+
+    def _only_marks(self, change: SettingChange) -> bool:
+        """Return whether a statement applies a policy that drops nothing, or defines a new part of it."""
+        setting = change.setting
+        if change.kind != "added" or setting.impact is not Impact.ON_CHANGE or not setting.subjects:
+            return False
+        if setting.note == MARKING_POLICY:
+            return True
+        marked_ports: set[str] = set()
+        for other in self._changes:
+            if other.kind == "added" and other.setting.note == MARKING_POLICY:
+                marked_ports.update(other.setting.subjects)
+        names = defined_names(setting.clause)
+        is_new = bool(names) and not any(f" {name} " in self._old_text for name in names)
+        return is_new and marked_ports.issuperset(setting.subjects)
 
     def _keeps_all_lags(self, change: SettingChange) -> bool:
         """Return whether a ``device-count`` of Junos is replaced by a higher or a sufficient value."""
@@ -356,7 +373,7 @@ class UnstoredSettings:
         if end in switch.inventory.link_ports:
             return True
         is_trunk = switch.new_lag_or_port(port).mode == "trunk"
-        return is_trunk and end not in switch.inventory.node_ports
+        return is_trunk and end not in switch.inventory.node_ports | switch.inventory.card_ports
 
     @cached_property
     def _scopes(self) -> dict[Effect, set[str]]:

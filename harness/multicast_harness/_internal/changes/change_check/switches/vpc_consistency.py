@@ -7,7 +7,7 @@ of the vPC, or all its legs if the setting is global.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import lru_cache
 
 from multicast_harness._internal.assumptions import AssumptionCode
@@ -19,7 +19,7 @@ from multicast_harness._internal.site.port_index import untagged_vlan
 from multicast_harness._internal.site.port_trees import port_tree, switch_protocol
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.tree_settings import Edge
-from ..line_diff import Unverified
+from ..line_diff import EndangeredNeed, Unverified
 from .change import SwitchChange
 from .fabric import is_enabled
 from .link_aggregation import VPC_PLATFORM
@@ -120,4 +120,5 @@ def _describe_mismatch(switch: SwitchChange, name: str, title: str, *, has_peer:
     changes = [] if name == WHOLE_SWITCH else switch.lines_about(name)
     finding = switch.unverified(changes, reason, is_lost_redundancy=is_leg and has_peer and is_graceful)[0]
     # A replica does not suspend a leg, so no lab resolves the doubt.
-    return replace(finding, code=AssumptionCode.MLAG_SUSPENSION, remedy=remedy, needs_input=True)
+    finding = replace(finding, code=AssumptionCode.MLAG_SUSPENSION, remedy=remedy, needs_input=True)
+    return EndangeredNeed(**asdict(finding)) if has_peer else finding

@@ -133,7 +133,13 @@ class Gateways:
         entry = self._current.tracer.entrance(host, interface)
         if not entry.segments:
             return entry.failure
-        if fault := self._address_fault(host, interface, gateway) or self._peer_mismatch(host, gateway):
+        fault = (
+            self._address_fault(host, interface, gateway)
+            or self._peer_mismatch(host, gateway)
+            or self._competing_default(host, interface, gateway)
+            or self._excluding_subnet(host, gateway)
+        )
+        if fault:
             return ConnectionOutcome(Health.BROKEN, fault)
         owners = _owners(self._current, gateway)
         if owners:
@@ -163,7 +169,7 @@ class Gateways:
         if is_near or gateway.is_link_local:
             return ""
         old_host = self._old.state.hosts.get(host.name)
-        keeps_addresses = old_host is not None and all(old_host.find(own.ip) for own in addresses)
+        keeps_addresses = old_host is not None and set(addresses) <= {own.value for own in old_host.addresses}
         if old_host is not None and gateway in _gateway_interfaces(old_host):
             is_plausible = keeps_addresses
         elif _owners(self._current, gateway) or self._old_domains(gateway):
@@ -187,6 +193,30 @@ class Gateways:
             return ""
         (usual,) = users
         return f"only {host.name} uses this gateway, which no switch has; the other nodes use {usual}"
+
+    def _competing_default(self, host: Host, interface: str, gateway: Address) -> str:
+        """Describe an unknown, new default gateway with the same metric as that of another interface."""
+        if _owners(self._current, gateway) or self._old_domains(gateway):
+            return ""
+        defaults = [route for route in host.routes if route.destination == _DEFAULT_ROUTE]
+        metrics = {route.metric for route in defaults if route.gateway == gateway}
+        for route in defaults:
+            is_rival = route.interface != interface and route.metric in metrics
+            if is_rival and route.gateway is not None and self._old_domains(route.gateway):
+                return f"{host.name} already has a default route with the same metric, via {route.gateway}"
+        return ""
+
+    def _excluding_subnet(self, host: Host, gateway: Address) -> str:
+        """Describe the switch that has a gateway's address, if it has no subnet for the replies to a node."""
+        switching = self._current.state.switching
+        owners = switching.address_owners.get(gateway, ())
+        subnets = [own.address.network for own in switching.vlan_interfaces if own.switch in owners]
+        sources = [own.value.ip for own in host.addresses if gateway in own.value.network]
+        if not sources or not any(gateway in subnet for subnet in subnets):
+            return ""
+        if any(sources[0] in subnet for subnet in subnets):
+            return ""
+        return f"no subnet of {owners[0]} contains the address {sources[0]} of {host.name}"
 
     def _reach_owner(
         self, segments: Sequence[Segment], owners: dict[str, list[Segment]]

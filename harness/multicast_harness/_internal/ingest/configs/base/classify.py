@@ -60,6 +60,7 @@ _ONLY_MARKS = re.compile(
     r"|priority(?: level \d+)?$|police .* exceed-action policed-dscp-transmit$"
 )
 """Matches the statements of a policy that mark or queue packets. They drop none on an uncongested link."""
+MARKING_POLICY = "the marking and queueing of packets are not modelled"
 REFERENCED_OBJECT = "the rules of access lists and policies are not modelled"
 """The note on a line that matters only because another unmodelled line refers to its list or policy."""
 
@@ -196,7 +197,7 @@ def _exempt_marking_policies(ledger: LineCoverage, definitions: Mapping[str, Seq
         # A class map may have the same name as the policy.
         policy = [clause for clause in statements if str(clause).startswith("policy-map")]
         if policy and all(_ONLY_MARKS.match(clause.text) for clause in policy):
-            ledger.assess(line, Impact.ON_CHANGE, "quality of service is not modelled")
+            ledger.assess(line, Impact.ON_CHANGE, MARKING_POLICY)
 
 
 def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:

@@ -12,6 +12,8 @@ from contextlib import contextmanager
 from ipaddress import ip_address
 from pathlib import Path
 
+import yaml
+
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.scenario.source import node as tree
@@ -79,6 +81,16 @@ def read(host: Host, lines: Sequence[Line]) -> None:
             note = f"netplan rejects the configuration unless another file defines {name}"
             host.decide(line, LineStatus.NOT_UNDERSTOOD, note=note)
     _apply_renderer(host)
+
+
+def find_yaml_error(text: str) -> int:
+    """Return the number of the line at which the structure of a file is invalid, or 0."""
+    try:
+        list(yaml.parse(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)))  # netplan uses libyaml
+    except yaml.YAMLError as error:
+        mark = error.problem_mark if isinstance(error, yaml.MarkedYAMLError) else None
+        return 0 if mark is None else mark.line + 1
+    return 0
 
 
 def _apply_renderer(host: Host) -> None:

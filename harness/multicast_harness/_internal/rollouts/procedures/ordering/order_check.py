@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.line_diff import Downtime, Unverified
 from multicast_harness._internal.changes.change_check.needs_check import OrderFindings
 from multicast_harness._internal.changes.needs.reloading import fixed_changes
 from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
@@ -50,7 +50,7 @@ def _possible_outages(order: Order) -> Iterator[Unverified]:
             *reconvergence_assumptions(transition, _LABEL),
         )
         for assumption in assumptions:
-            yield Unverified(file=assumption.file, reason=assumption.reason, code=assumption.code)
+            yield Downtime(file=assumption.file, reason=assumption.reason, code=assumption.code)
 
 
 def _search_without_snooping(old: SiteState, new: SiteState) -> Order:
@@ -78,7 +78,8 @@ def _report_unsafe_order(order: Order, old: SiteState, new: SiteState, source: s
         steps = f"the changes to {join_names(switches)}"
     problem = _describe_problem(order, old, new, steps)
     last_step = order.transitions[-1].step
-    return Unverified(file=file, reason=f'{problem}; after "{last_step.text}", {order.harm}; {_REHEARSE}')
+    kind = Unverified if order.transitions[-1].is_impossible else Downtime
+    return kind(file=file, reason=f'{problem}; after "{last_step.text}", {order.harm}; {_REHEARSE}')
 
 
 def _describe_problem(order: Order, old: SiteState, new: SiteState, steps: str) -> str:

@@ -64,6 +64,7 @@ FAILURE_SETTINGS = (
     setting(
         Effect.ENABLES,
         "without this setting, a failure can cause a longer outage",
+        rf"{MLAG_DOMAIN} peer-gateway$",
         rf"{MLAG_DOMAIN} (?:dual-primary|peer-address heartbeat|auto-recovery|ip(?:v6)? \S+ synchronize)",
         rf"{GATEWAY_GROUP} track(?:ed-object)?|redundancy (?:mode|protocol) sso|chassis redundancy",
         r"protocols \S+ nonstop-bridging|udld (?:enable|port$)",

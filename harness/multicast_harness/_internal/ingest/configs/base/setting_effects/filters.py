@@ -93,6 +93,7 @@ FILTERS = (
         Effect.RESTRICTS,
         _STORM_CONTROL,
         r"storm-control action (?:shut|err|block)\S*|switchport block unicast",
+        r"storm-control unicast level",  # IOS also counts the unicast to known addresses
         r"(?:storm-control |rate-limit )?(?:broadcast|bcast|(?:unknown-)?unicast)\S* (?:\D+ )?0+(?:\.0+)?$",
     ),
     setting(

@@ -1,0 +1,74 @@
+"""Give the comparison of the changed lines the facts that only the traced needs show."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.ingest.address_references import address_references, is_service_file
+from multicast_harness._internal.ingest.load import Site
+from ..inventory import Inventory
+from ..needs_check import NeedsCheck
+
+
+def with_known_paths(inventory: Inventory, needs: NeedsCheck, new_site: Site) -> Inventory:
+    """Return an inventory with the ports of all cards, and with the routers and trunks that no need uses."""
+    state = needs.new
+    card_ports = set()
+    for card, cable in state.cables.items():
+        is_known = bool(cable.port) and not cable.is_guess and cable.switch in state.switches
+        if is_known and card.host in state.running:
+            card_ports.add((cable.switch, state.switches[cable.switch].group(cable.port).name))
+    is_on_link = _is_on_link(needs.before) and _is_on_link(needs.after)
+    return replace(
+        inventory,
+        card_ports=frozenset(card_ports),
+        is_on_link=is_on_link,
+        idle_trunks=_idle_trunks(needs.after, new_site) if is_on_link else {},
+    )
+
+
+def _is_on_link(assessment: Assessment) -> bool:
+    """Return whether all nodes have files, and every connection of a need certainly stays in its subnet."""
+    state = assessment.state
+    if len(configured_nodes(state)) < len(state.running):
+        return False
+    if any(need.health is Health.UNKNOWN for need in assessment.needs.values()):
+        return False
+    for need in assessment.catalogue:
+        for connection in need.connections:
+            hop = state.hosts[connection.sender].next_hop(connection.destination)
+            if hop is None or hop.address != connection.destination:
+                return False
+    return True
+
+
+def _idle_trunks(assessment: Assessment, site: Site) -> dict[tuple[str, str], set[int]]:
+    """Return the VLANs of the nodes' subnets that each uplink carries only because it carries all VLANs.
+
+    A subnet with a gateway or with an unknown storage server may need the uplink.
+    """
+    state = assessment.state
+    if any(cable.is_guess for cable in state.cables.values()):
+        return {}
+    references = [entry for entry in address_references(site.inputs) if is_service_file(entry.member)]
+    servers = [entry.address for entry in references if not state.owner_of(entry.address)]
+    local, shared = set(), set()
+    for host in configured_nodes(state):
+        outside = [*servers, *(route.gateway for route in host.routes if route.gateway)]
+        for interface, address in host.addresses:
+            segments = assessment.tracer.entrance(host, interface).segments
+            if any(ip in address.network and ip != address.network.network_address for ip in outside):
+                shared |= state.switching.domain(segments)
+            else:
+                local |= set(segments)
+    edges = EdgePorts(state)
+    idle: dict[tuple[str, str], set[int]] = {}
+    for edge in edges.reached_from(local - shared):
+        if edge.tag is not None and not edges.indicates_device(edge):
+            for member in edge.port.members:
+                idle.setdefault(member, set()).add(edge.tag)
+    return idle

@@ -1,0 +1,42 @@
+"""Decide whether the MLAG pairs to which the nodes' bonds are connected still act as one switch."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from multicast_harness._internal.ingest.site_network.switches import Switch
+from multicast_harness._internal.site.port_index import carried_vlans
+from ..assessment import Assessment
+from ..delivery import ConnectionOutcome, Health
+from ..switching import outer_tag
+from .subnets import configured_nodes
+
+
+def mlag_outcomes(assessment: Assessment) -> Iterator[tuple[str, int, ConnectionOutcome]]:
+    """Yield each switch and VLAN in which a node has an address behind two legs of an MLAG."""
+    state = assessment.state
+    used: set[tuple[str, int]] = set()
+    for host in configured_nodes(state):
+        paths = []
+        for address in host.addresses:
+            paths += host.exits[address.interface]
+        for path in paths:
+            for _, port in state.switching.carriers(host.name, path.uplink):
+                peers, vlan = {switch for switch, _ in port.members}, port.vlan(outer_tag(path))
+                if len(peers) > 1 and vlan is not None:
+                    used.update((switch, vlan) for switch in peers)
+    for name, vlan in sorted(used):
+        fault = _fault(state.switches[name], state.switches[state.setting.mlag_peers[name]], vlan)
+        yield name, vlan, ConnectionOutcome(Health.BROKEN if fault else Health.HEALTHY, fault)
+
+
+def _fault(switch: Switch, peer: Switch, vlan: int) -> str:
+    if switch.device.mlag_domain != peer.device.mlag_domain:
+        return f"{switch.name} and {peer.name} are in different MLAG domains"
+    links = [port for port in switch.ports.values() if port.is_peer_link and not port.lag]
+    enabled = [link for link in links if any(map(switch.is_enabled, link.members or [link.name]))]
+    if links and not enabled:
+        return f"the peer link {links[0].name} of {switch.name} is down"
+    if enabled and not any(vlan in carried_vlans(link) for link in enabled):
+        return f"the peer link {enabled[0].name} of {switch.name} does not carry VLAN {vlan}"
+    return ""
