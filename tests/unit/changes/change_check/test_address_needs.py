@@ -137,7 +137,7 @@ def test_new_address_depends_on_ignored_lines_of_its_vlan():
     old, new = versions()
     add_network(new, is_allowed=True)
     for side, site in (("old", old), ("new", new)):
-        Files(site.write(Path(side))).substitute("cat1.cfg", "^vtp", "ip arp inspection vlan 45\nvtp")
+        Files(site.write(Path(side))).substitute("cat1.cfg", "^vtp", "vlan filter MAP vlan-list 45\nvtp")
 
     assert [item.line for item in check_change("old", "new").unverified] == [3]
 

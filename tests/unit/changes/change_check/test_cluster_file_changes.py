@@ -50,8 +50,8 @@ def test_node_list_replaces_a_removed_bind_address(tmp_path, line, is_passed):
     ("value", "closed_port", "status"),
     [
         ("secure,network=10.0.0.0/24", 23, "passed"),
-        ("secure,network=10.0.0.0/24", 22, "unverified"),
-        ("secure,network=10.9.0.0/24", 23, "unverified"),
+        ("secure,network=10.0.0.0/24", 22, "failed"),
+        ("secure,network=10.9.0.0/24", 23, "failed"),
         ("insecure,network=10.0.0.0/24", 23, "unverified"),
         ("secure,network=10.0.0.0/24\nfencing: hardware", 23, "unverified"),
     ],

@@ -61,3 +61,10 @@ def test_firewall_that_permits_the_querier_passes(tmp_path):
     new = site(tmp_path / "new", catalyst(QUERIER), "-A INPUT ! -s 10.0.0.0/24 -p igmp -j DROP")
 
     assert check_change(old, new, **OPTIONS).status == "passed"
+
+
+def test_firewall_that_drops_the_known_queries_fails(tmp_path):
+    old = site(tmp_path / "old", catalyst(QUERIER))
+    new = site(tmp_path / "new", catalyst(QUERIER), "-A INPUT ! -s 10.0.0.0/29 -p igmp -j DROP")
+
+    assert [need.latest.name for need in check_change(old, new, **OPTIONS).failed_needs] == ["memberships"]

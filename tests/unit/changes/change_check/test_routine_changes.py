@@ -85,7 +85,10 @@ NAS = [
 ROUTED_STORAGE = before_end("interface Vlan60\n ip address 10.51.60.1 255.255.255.0")
 STORAGE_NAME = append("pve*/etc/hosts", "10.51.60.11 pve1-storage\n")
 CEPH = write("ceph.conf", "[global]\npublic_network = 10.51.10.0/24\ncluster_network = 10.51.60.0/24\n")
+GUEST = "pve1/etc/pve/qemu-server/100.conf"
 RENUMBERINGS = {
+    "guest in the VLAN": ([sub(GUEST, "tag=100", "tag=60")], [], "failed"),
+    "unknown guests": ([write(GUEST, "memory: 512\n")], [], "failed"),
     "nodes only": ([trunk("uplink")], [], "passed"),
     "new VLAN": ([], [sub(INTERFACES, r"vmbr0\.60", "vmbr0.45"), sub("cat1.cfg", ",60,", ",45,")], "passed"),
     "switch follows": ([*NO_BRIDGES, ROUTED_STORAGE], [renumber("cat1.cfg")], "passed"),
@@ -117,7 +120,8 @@ RENUMBERINGS = {
 @pytest.mark.parametrize(("preparation", "edits", "status"), RENUMBERINGS.values(), ids=RENUMBERINGS)
 def test_subnet_may_be_renumbered_only_with_all_of_its_users(preparation, edits, status):
     local_storage = write(STORAGE_CFG, "dir: local\n\tpath /var/lib/vz\n")
-    assert check([local_storage, *preparation], [renumber(INTERFACES), *edits]).status == status
+    guest = write(GUEST, "net0: bridge=vmbr0,tag=100\n")
+    assert check([local_storage, guest, *preparation], [renumber(INTERFACES), *edits]).status == status
 
 
 def test_renumbering_without_storage_settings_may_lose_a_server_behind_the_uplink():
@@ -196,15 +200,18 @@ def test_joining_node_needs_the_gateway_of_the_members():
     assert [need["name"] for need in needs if need["after"] == "broken"] == ["gateway:10.51.10.1"]
 
 
-@pytest.mark.parametrize(("native_vlan", "is_doubted"), [(10, False), (100, True)])
-def test_need_decides_a_gateway_that_moves_to_another_interface(native_vlan, is_doubted):
+@pytest.mark.parametrize(("native_vlan", "is_broken"), [(10, False), (100, True)])
+def test_need_decides_a_gateway_that_moves_to_another_interface(native_vlan, is_broken):
     overlay = before_end("interface Vxlan1\n vxlan vlan 100 vni 10100")
     edits = [
         sub(FIRST, r"vmbr0\.10\b", "vmbr0"),
         sub("cat1.cfg", r"pve1 eno1\n.*", f"pve1 eno1\n switchport trunk native vlan {native_vlan}"),
     ]
 
-    assert any("gateway" in doubt.text for doubt in check([overlay], edits).unverified) == is_doubted
+    report = check([overlay], edits)
+
+    assert not any("gateway" in doubt.text for doubt in report.unverified)
+    assert any(need.latest.name == "gateway:10.51.10.1" for need in report.failed_needs) == is_broken
 
 
 def test_gateway_may_move_to_a_virtual_address_of_its_router():

@@ -31,6 +31,7 @@ from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
 from .cluster_needs.guests import guest_rejections
 from .cluster_needs.known_paths import with_known_paths
+from .cluster_needs.storage_servers import storage_rejections
 from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
@@ -405,6 +406,7 @@ class ChangeCheck:
         yield from lag_count_rejections(self._switches.values())
         if self.needs is not None:
             yield from guard_rejections(self.needs)
+            yield from storage_rejections(self.needs, self._before, self._after)
             yield from guest_rejections(self.needs, self._after)
 
     @cached_property

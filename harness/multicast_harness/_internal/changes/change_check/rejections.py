@@ -10,6 +10,7 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import fin
 from multicast_harness._internal.ingest.configs.linux.netplan import find_yaml_error
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.secrets import redact
 from ..needs.cluster_versions import version_errors
 from .blame import Blame, Culprit
@@ -77,10 +78,10 @@ def firewalld_rejections(before: Site, after: Site) -> Iterator[Rejection]:
 
 def netplan_rejections(before: Site, after: Site) -> Iterator[Rejection]:
     """Yield the new and changed files of netplan that are not well-formed YAML."""
-    old_texts = {file.text for file in before.files}
     for file in after.files:
         is_netplan = file.path.parent.name == "netplan" and file.path.suffix == ".yaml"
-        if is_netplan and file.text not in old_texts and (line := find_yaml_error(file.text)):
+        line = find_yaml_error(read_text(file.member)) if is_netplan else 0
+        if line and all(file.digest != old_file.digest for old_file in before.files):
             reason = f"netplan cannot load {file.path}, because line {line} is not valid YAML"
             yield Rejection.at("Network configuration", reason, str(file.path), line)
 

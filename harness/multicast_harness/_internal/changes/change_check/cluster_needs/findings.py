@@ -38,8 +38,8 @@ def revise_with_needs(
             cluster_changes += pair.changes
     revised = list(DeliberateMoves(needs, sites, cluster_changes).revise(findings))
     revised = list(_revise_port_security(revised, needs))
-    if evaluated := new_server_lines(needs, cluster_changes):
-        revised = [finding for finding in revised if _place(finding) not in evaluated]
+    evaluated = new_server_lines(needs, cluster_changes) | _files_of_leaving_nodes(needs, sites[0])
+    revised = [finding for finding in revised if _place(finding) not in evaluated]
     revised += list(needs.uncertain_needs(revised))
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()
@@ -57,6 +57,18 @@ def revise_with_needs(
         revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
     return revised
+
+
+def _files_of_leaving_nodes(needs: NeedsCheck, old_site: Site) -> set[tuple[str, int]]:
+    """Return the places of the findings about whole files of the nodes that leave the cluster."""
+    leaving = needs.old.running.keys() - needs.new.running.keys()
+    places = set()
+    for file in old_site.files:
+        # Apart from corosync.conf, a file in /etc/pve may be the only copy of a setting of the cluster.
+        is_shared = file.member.path.startswith("/etc/pve/") and file.cluster is None
+        if file.member.host in leaving and not is_shared:
+            places.add((str(file.path), 0))
+    return places
 
 
 def _place(finding: Finding) -> tuple[str, int] | None:

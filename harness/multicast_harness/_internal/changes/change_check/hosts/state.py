@@ -412,7 +412,7 @@ class HostComparison:
         """Yield the MTUs of the switch ports in an attachment's VLANs. All count if these are unknown."""
         vlans = self._site.carried_vlans.get(attachment.port)
         if vlans and attachment.tags:
-            vlans &= {attachment.tags[0]}
+            vlans = frozenset(attachment.tags[:1])
         for size, limited_vlans in self._site.packet_limits.items():
             if not vlans or not vlans.isdisjoint(limited_vlans):
                 yield size

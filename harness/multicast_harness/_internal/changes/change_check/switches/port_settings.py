@@ -128,6 +128,9 @@ def _unused_port(switch: SwitchChange, before: Port | None, after: Port) -> Iter
     if lag is not None and lag.bundling != "lacp" and switch.usage(lag.name).may_have_host:
         reason = f"{name} joins a LAG without LACP, which loses traffic until the other end uses the link"
         yield from switch.unverified(_lines(switch, before, after, "members", "mode", "state"), reason)
+    elif lag is not None and (keys := _differing_from_lag(switch, name)):
+        reason = f"the settings of {name} do not match its LAG, so the switch may suspend the new member"
+        yield from switch.unverified(_lines(switch, before, after, *keys), reason)
     elif not after.lag:
         yield from _loop(switch, before=None, after=after)
 
@@ -330,13 +333,20 @@ def _igmp_filter(switch: SwitchChange, before: Port, after: Port, *, has_workloa
         yield from switch.unverified(changes, reason + _vlan_hint(switch, before))
 
 
+def has_generous_limit(switch: SwitchChange, port: Port) -> bool:
+    """Return whether the multicast storm control of a port leaves ample room at a unicast cluster's site."""
+    limit = port.storm_control
+    if limit is None or switch.inventory.cluster_uses_multicast:
+        return False
+    return limit.level >= _GENEROUS_LIMITS[limit.unit]
+
+
 def _restrictions(switch: SwitchChange, before: Port, after: Port) -> Iterator[Finding]:
     """Report a new storm control level, and each changed flag that does not merely lift a restriction."""
     if after.storm_control is not None and after.storm_control != before.storm_control:
         reason = f"the packet rate on {before.name} is unknown, so storm control may drop traffic"
         changes = _lines(switch, before, after, "storm_control")
-        is_generous = after.storm_control.level >= _GENEROUS_LIMITS[after.storm_control.unit]
-        if is_generous and not switch.inventory.cluster_uses_multicast:
+        if has_generous_limit(switch, after):
             yield switch.assumption(changes, _LITTLE_MULTICAST)
         else:
             yield from switch.unverified(changes, reason)

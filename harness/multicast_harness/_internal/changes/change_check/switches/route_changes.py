@@ -48,6 +48,8 @@ class RouteChanges:
         """Report a route to a new destination whose next hop is in no connected subnet."""
         if destination in self.old.next_hops or not self.new.lacks_subnet(destination):
             return None
+        if self.new.next_hops[destination] in self.old.next_hops.values():
+            return None  # Another route already uses these next hops.
         finding = self._unconnected_route(change, destination)
         if isinstance(finding, ConnectivityLoss):
             return FaultyLine(**asdict(change.unverified(finding.reason)))

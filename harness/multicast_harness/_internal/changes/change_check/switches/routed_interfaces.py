@@ -11,10 +11,12 @@ from collections.abc import Collection, Iterator
 from ipaddress import IPv4Interface, IPv4Network, IPv6Interface, ip_interface
 from itertools import product
 
+from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.site.port_index import switched_vlan
 from ..inventory import monitors_mlag_peer
+from ..line_diff import FaultyLine, Unverified
 from ..losses import ConnectivityLoss
 from .access_lists import stricter_lists
 from .change import SwitchChange
@@ -45,6 +47,28 @@ def routed_findings(switch: SwitchChange, other_addresses: Collection[str]) -> I
         if not (is_in_switched_vlan or gets_attached):
             yield from _removal(switch, address, before)
     yield from _conflicts(switch, other_addresses)
+    yield from _stray_virtual_addresses(switch)
+
+
+def _stray_virtual_addresses(switch: SwitchChange) -> Iterator[Finding]:
+    """Report the IPv4 virtual gateways that are newly outside the subnets of their interface."""
+    for name, interface in switch.new.routed.items():
+        before = switch.old.routed.get(name)
+        for address in sorted(_outside_subnets(interface) - (_outside_subnets(before) if before else set())):
+            reason = f"the virtual address {address} is outside the subnets of {name} on {switch.name}"
+            # A virtual address of EOS can have its own prefix length.
+            kind = Unverified if switch.new.platform == "arista-eos" else FaultyLine
+            yield kind(file=switch.pair.new.ledger.source, line=interface.lines.get("port", 0), reason=reason)
+
+
+def _outside_subnets(interface: RoutedInterface) -> set[str]:
+    subnets = [prefix.network for prefix in _prefixes(interface) if prefix.version == 4]
+    outside = set()
+    for text in interface.virtual_addresses:
+        ip = parse_ipv4(text)
+        if ip is not None and subnets and not any(ip in subnet for subnet in subnets):
+            outside.add(text)
+    return outside
 
 
 def _conflicts(switch: SwitchChange, other_addresses: Collection[str]) -> Iterator[Finding]:

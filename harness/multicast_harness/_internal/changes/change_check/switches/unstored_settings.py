@@ -30,6 +30,7 @@ from ..line_diff import SettingChange
 from .change import SwitchChange
 from .idle_subjects import disabled_subjects, idle_subjects
 from .loss_findings import Finding
+from .port_settings import has_generous_limit
 from .route_changes import RouteChanges
 from .routeros_filters import is_filter_rule
 from .routeros_items import is_firewall_rule, list_name, list_users, without_kept_properties
@@ -94,7 +95,17 @@ class UnstoredSettings:
             or self._is_harmless_list_entry(change)
             or self._keeps_all_lags(change)
             or self._only_marks(change)
+            or self._is_generous_limit(change)
         )
+
+    def _is_generous_limit(self, change: SettingChange) -> bool:
+        """Return whether a statement sets a multicast bandwidth that ``port_findings`` accepts."""
+        port = self._switch.new_ports.get(change.setting.port)
+        if change.kind != "added" or port is None or port.storm_control is None:
+            return False
+        sets_limit = port.lines.get("storm_control") == change.setting.line.number
+        only_drops_excess = port.storm_control.rate_bps is not None
+        return sets_limit and only_drops_excess and has_generous_limit(self._switch, port)
 
     def _only_marks(self, change: SettingChange) -> bool:
         """Return whether a statement applies a policy that drops nothing, or defines a new part of it."""

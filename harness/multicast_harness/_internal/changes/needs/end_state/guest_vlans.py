@@ -106,6 +106,30 @@ class GuestVlans:
             else:
                 yield vlan, ConnectionOutcome()
 
+    def new_bridge_outcomes(self) -> Iterator[tuple[str, ConnectionOutcome]]:
+        """Yield each new bridge without VLAN filtering that several nodes have, and whether they agree."""
+        vlans_by_bridge: dict[str, dict[str, set[int]]] = {}
+        added = set()
+        for host in configured_nodes(self._new.state):
+            old_host = self._old.state.hosts.get(host.name)
+            for name, bridge in host.device.bridges.items():
+                attachments = host.tracer.from_guest(name)
+                reach = self._new.reach(host.name, attachments)
+                if bridge.vlan_aware or name in host.exits or not attachments or reach is None:
+                    continue
+                vlans_by_bridge.setdefault(name, {})[host.name] = {each.vlan for each in reach.segments}
+                if old_host is None or name not in old_host.device.bridges:
+                    added.add(name)
+        for name in sorted(added):
+            by_node = vlans_by_bridge[name]
+            usual = max(filter(None, by_node.values()), key=list(by_node.values()).count, default=set[int]())
+            outcome = ConnectionOutcome()
+            for node, vlans in by_node.items():
+                if vlans != usual:
+                    reason = f"{name} of {node} is not in VLAN {min(usual)}, unlike that of the other nodes"
+                    outcome = ConnectionOutcome(Health.BROKEN, reason)
+            yield name, outcome
+
     def _fault(
         self, node: str, vlan: int, before: dict[str, GuestReach], after: dict[str, GuestReach]
     ) -> str:

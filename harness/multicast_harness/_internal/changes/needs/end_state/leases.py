@@ -69,7 +69,7 @@ def default_slaac_limits(old: Assessment, new: Assessment) -> Iterator[tuple[Ass
                 if _may_use_advertisements(old, old_host, address) or _depends_on_dns(new.state):
                     yield AssumptionCode.DHCP_SERVER, reason
                 else:
-                    yield AssumptionCode.NETWORK_PLACEMENT, _NO_SLAAC
+                    yield AssumptionCode.HOST_ADDRESS, _NO_SLAAC
 
 
 def _depends_on_dns(state: SiteState) -> bool:

@@ -68,8 +68,9 @@ def end_state_needs(old: Assessment, new: Assessment) -> tuple[dict[str, NeedRes
     before = {name: need.result(name, {}) for name, need in _requirements(old, old).items()}
     after = {name: need.result(name, before) for name, need in _requirements(old, new).items()}
     guests = _Requirements("access to the guests' VLANs")
-    for vlan, outcome in GuestVlans(old.state, new.state).outcomes():
-        guests.outcomes[GUEST_VLANS, str(vlan)] = outcome
+    networks = GuestVlans(old.state, new.state)
+    for network, outcome in (*networks.outcomes(), *networks.new_bridge_outcomes()):
+        guests.outcomes[GUEST_VLANS, str(network)] = outcome
     if guests.outcomes:
         before[GUEST_VLANS] = _Requirements(guests.title).result(GUEST_VLANS, {})
         after[GUEST_VLANS] = guests.result(GUEST_VLANS, before)

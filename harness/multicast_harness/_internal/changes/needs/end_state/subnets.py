@@ -73,7 +73,13 @@ class Subnets:
         for peer, (_, other) in self._addresses:
             is_neighbour = other.ip in own.network or own.ip in other.network
             if peer is not host and other.ip != own.ip and is_neighbour:
-                yield Connection(sender=host.name, receiver=peer.name, source=own.ip, destination=other.ip)
+                yield Connection(
+                    sender=host.name,
+                    receiver=peer.name,
+                    source=own.ip,
+                    destination=other.ip,
+                    needs_equal_mtus=peer.name in self._state.running,
+                )
 
     def expected_subnet(self, host: Host, address: OwnAddress) -> IPv4Network | IPv6Network | None:
         """Return the subnet of the other nodes for which a new, lone address was probably meant, or None."""

@@ -1,0 +1,165 @@
+"""Ordinary changes get a verdict, and accepting a loss does not hide the mistakes among them."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from multicast_harness import check_change
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+
+from support.sites.editing import Files, append, sub, write
+from support.sites.switch_effect_sites import BOND, SINGLE, catalyst, nexus, routeros, write_site
+
+pytestmark = pytest.mark.slow
+SWITCH, INTERFACES, FIRST = "ash.cfg", "n*/etc/network/interfaces", "n1/etc/network/interfaces"
+ALL_LOSSES = ["ash:", "n1:", "n2:", "n3:"]
+BRIDGE = " bridge-ports eno1\n bridge-stp off\n bridge-vlan-aware yes\n bridge-vids 30 40\n"
+TRUNK = "mode trunk\n switchport trunk native vlan 20\n switchport trunk allowed vlan 20,30"
+BRIDGED = [
+    sub(INTERFACES, "eno1", "vmbr0"),
+    append(INTERFACES, BRIDGE),
+    sub(SWITCH, r"mode access\n.*", TRUNK),
+    append(SWITCH, "vlan 30,40,50\n"),
+]
+UPLINK = append(SWITCH, f"interface GigabitEthernet1/0/24\n description uplink\n switchport {TRUNK}\n")
+ROUTED = [
+    append(SWITCH, "ip routing\ninterface Vlan20\n ip address 10.0.0.254 255.255.255.0\n"),
+    append(INTERFACES, " gateway 10.0.0.254\n"),
+]
+GUEST = write("n1/etc/pve/qemu-server/100.conf", "net0: virtio=02:00:00:00:00:01,bridge=vmbr0,tag=30\n")
+NAS = [
+    append(SWITCH, "interface GigabitEthernet1/0/9\n description nas\n switchport access vlan 20\n"),
+    write("n1/etc/pve/storage.cfg", "nfs: images\n\tserver 10.0.0.200\n"),
+]
+POLICY = "policy-map MARK\n class class-default\n  {}\n"
+FILTER = " ip access-group LAN in\nip access-list extended LAN\n permit ip {} 0.0.0.255 any\n"
+
+
+@pytest.fixture(autouse=True)
+def without_simulation(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(ChangeCheck, "networks", ())
+
+
+def check(preparation, edits, switch=None, host=SINGLE, **options):
+    write_site(Path("old"), switch or catalyst(), host)
+    for edit in preparation:
+        edit(Files(Path("old")))
+    shutil.copytree("old", "new")
+    for edit in edits:
+        edit(Files(Path("new")))
+    return check_change("old", "new", **options)
+
+
+def on_ports(line):
+    return sub(SWITCH, "portfast", f"portfast\n {line}")
+
+
+def allow_40(nodes):
+    return sub(SWITCH, rf"(n[{nodes}] eno1\n.*\n.*\n.*)", r"\1,40")
+
+
+HARMLESS = {
+    "guest VLAN": ([*BRIDGED, UPLINK], [sub(SWITCH, "20,30", "20,30,40")]),
+    "port security": ([], [on_ports("switchport port-security")]),
+    "storm control": ([], [on_ports("storm-control multicast level 5.00")]),
+    "marking": ([], [on_ports("service-policy input MARK"), append(SWITCH, POLICY.format("set dscp cs6"))]),
+    "virtual gateway": (ROUTED, [sub(SWITCH, r"\.254", ".253"), append(SWITCH, " vrrp 1 ip 10.0.0.254\n")]),
+}
+UNDECIDED = {
+    "forgotten uplink": ([*BRIDGED, UPLINK], [allow_40("123")]),
+    "fixed MAC address": ([], [on_ports("switchport port-security mac-address 0200.0000.0001")]),
+    "tight storm control": ([], [on_ports("storm-control multicast level 0.01")]),
+    "policer": ([], [on_ports("service-policy input MARK"), append(SWITCH, POLICY.format("police 8000"))]),
+}
+BROKEN_NEEDS = {
+    "forgotten port": (BRIDGED, [allow_40("12")], "guest-vlans"),
+    "forgotten switch": (BRIDGED, [sub(INTERFACES, "30 40", "30 40 50")], "guest-vlans"),
+    "node's prefix": (ROUTED, [sub(FIRST, "/24", "/28")], "gateway:10.0.0.254"),
+    "gateway's prefix": (ROUTED, [sub(SWITCH, r"255\.0", "255.128")], "gateway:10.0.0.254"),
+}
+FAULTY_LINES = {
+    "VLAN of a guest": ([*BRIDGED, GUEST], [sub(SWITCH, "20,30", "20")], "100.conf"),
+    "bridge of a guest": ([*BRIDGED, GUEST], [sub(INTERFACES, "vmbr0", "vmbr1")], "100.conf"),
+    "port of a server": (NAS, [append(SWITCH, " shutdown\n")], "storage.cfg"),
+    "subnet of a server": (NAS, [sub(INTERFACES, "/24", "/28")], "storage.cfg"),
+    "ARP inspection": ([], [append(SWITCH, "ip arp inspection vlan 20\n")], SWITCH),
+    "port security": (BRIDGED, [on_ports("switchport port-security")], SWITCH),
+    "BPDU guard": (BRIDGED, [on_ports("spanning-tree bpduguard enable"), sub(FIRST, "off", "on")], SWITCH),
+    "routed filter": (ROUTED, [append(SWITCH, FILTER.format("10.0.1.0"))], SWITCH),
+    "next hop": (ROUTED, [append(SWITCH, "ip route 172.20.0.0 255.255.0.0 10.0.1.9\n")], SWITCH),
+    "virtual address": (ROUTED, [append(SWITCH, " standby 1 ip 10.0.1.250\n")], SWITCH),
+    "YAML": ([], [write("n1/etc/netplan/a.yaml", "network:\n  version: 2\n vlans: {}\n")], "a.yaml"),
+}
+
+
+@pytest.mark.parametrize(("preparation", "edits"), HARMLESS.values(), ids=HARMLESS)
+def test_harmless_change_passes_without_options(preparation, edits):
+    assert check(preparation, edits).status == "passed"
+
+
+@pytest.mark.parametrize(("preparation", "edits"), UNDECIDED.values(), ids=UNDECIDED)
+def test_change_with_an_unknown_effect_is_unverified(preparation, edits):
+    assert check(preparation, edits, accept_loss=ALL_LOSSES).status == "unverified"
+
+
+@pytest.mark.parametrize(("preparation", "edits", "name"), BROKEN_NEEDS.values(), ids=BROKEN_NEEDS)
+def test_mistake_breaks_a_need(preparation, edits, name):
+    report = check(preparation, edits, accept_loss=ALL_LOSSES)
+
+    assert name in [need.latest.name for need in report.failed_needs]
+
+
+@pytest.mark.parametrize(("preparation", "edits", "file"), FAULTY_LINES.values(), ids=FAULTY_LINES)
+def test_faulty_line_fails_despite_accepted_losses(preparation, edits, file):
+    report = check(preparation, edits, accept_loss=ALL_LOSSES)
+
+    assert {Path(fault.responsible[0].file).name for fault in report.result.rejections} == {file}
+
+
+def test_guest_vlan_on_some_nodes_can_be_ignored():
+    assert check(BRIDGED, [allow_40("12")], ignore_needs=["guest-vlans"]).status == "passed"
+
+
+def test_steps_of_a_ticket_may_add_a_guest_vlan_port_by_port():
+    check(BRIDGED, [])
+    commands = [f"interface Gi1/0/{port}\n switchport trunk allowed vlan add 40\n" for port in (1, 2, 3)]
+    Path("ticket.txt").write_text("".join(commands), encoding="utf-8")
+
+    assert check_change("old", commands=["ticket.txt"], steps=True).status == "passed"
+
+
+def test_access_list_that_keeps_all_needs_is_an_acceptable_loss():
+    report = check(ROUTED, [append(SWITCH, FILTER.format("10.0.0.0"))], accept_loss=["Vlan20"])
+
+    assert report.status == "passed"
+
+
+@pytest.mark.parametrize(("accept", "status"), [([], "unverified"), (["downtime"], "passed")])
+def test_restart_of_the_spanning_tree_is_accepted_as_downtime(accept, status):
+    report = check([], [sub(SWITCH, "pvst", "rapid-pvst")], catalyst(mode="pvst"), accept=accept)
+
+    assert report.status == status
+
+
+def test_order_that_needs_the_longer_default_token_depends_on_the_release():
+    report = check([], [sub(SWITCH, "name=br", "igmp-snooping=yes name=br")], routeros())
+
+    assert AssumptionCode.COROSYNC_VERSION in {doubt.code for doubt in report.unverified}
+
+
+def test_peer_link_must_carry_the_vlans_of_the_nodes():
+    peering = "vpc domain 1\ninterface port-channel9\n switchport mode trunk\n vpc peer-link\n"
+    switch = f"{nexus()}{peering}interface Ethernet3/1\n channel-group 9 mode active\n"
+    preparation = [
+        write("elm.cfg", switch.replace("ash", "elm")),
+        sub("*.cfg", r"(port-channel([123]))\n", r"\1\n vpc \2\n"),
+        sub(SWITCH, r"interface Ethernet2/.*\n(?: .*\n)*", ""),
+        sub("elm.cfg", r"interface Ethernet1/.*\n(?: .*\n)*", ""),
+    ]
+    prune = sub(SWITCH, "peer-link", "peer-link\n switchport trunk allowed vlan 1")
+
+    report = check(preparation, [prune], switch, BOND, accept_loss=ALL_LOSSES)
+
+    assert [need.latest.name for need in report.failed_needs] == ["mlag"]
