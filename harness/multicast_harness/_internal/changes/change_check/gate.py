@@ -295,7 +295,8 @@ class ChangeCheck:
         findings += flooding_assumptions(comparisons, self._planned.hosts)
         for stale in self._stale_versions:
             if not stale.is_refused:
-                findings.append(EndangeredNeed(**asdict(stale.finding) | {"remedy": "raise config_version"}))
+                doubt = replace(stale.finding, remedy="raise config_version")
+                findings.append(EndangeredNeed(**asdict(doubt)))
         sites = self._before, self._after
         if self.needs is None:
             return [*findings, *address_doubts(sites, self._hosts, self._vlan)]

@@ -1,9 +1,10 @@
-"""Find the new files that the software for which they are written would not accept."""
+"""Find the faults that no option accepts, such as new files that their software would not load."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from pathlib import PurePosixPath
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
@@ -78,12 +79,16 @@ def firewalld_rejections(before: Site, after: Site) -> Iterator[Rejection]:
 
 def netplan_rejections(before: Site, after: Site) -> Iterator[Rejection]:
     """Yield the new and changed files of netplan that are not well-formed YAML."""
-    for file in after.files:
-        is_netplan = file.path.parent.name == "netplan" and file.path.suffix == ".yaml"
-        line = find_yaml_error(read_text(file.member)) if is_netplan else 0
-        if line and all(file.digest != old_file.digest for old_file in before.files):
-            reason = f"netplan cannot load {file.path}, because line {line} is not valid YAML"
-            yield Rejection.at("Network configuration", reason, str(file.path), line)
+    old_texts = _netplan_texts(before).values()
+    for name, text in _netplan_texts(after).items():
+        if text not in old_texts and (line := find_yaml_error(text)):
+            reason = f"netplan cannot load {name}, because line {line} is not valid YAML"
+            yield Rejection.at("Network configuration", reason, name, line)
+
+
+def _netplan_texts(site: Site) -> dict[str, str]:
+    members = [member for member in site.given if PurePosixPath(member.name).match("etc/netplan/*.yaml")]
+    return {member.name: read_text(member) for member in members}
 
 
 def line_rejections(findings: Sequence[object]) -> Iterator[Rejection]:

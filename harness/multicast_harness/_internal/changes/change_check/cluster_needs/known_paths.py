@@ -10,6 +10,7 @@ from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgeP
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.ingest.address_references import address_references, is_service_file
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.link_rules import Segment
 from ..inventory import Inventory
 from ..needs_check import NeedsCheck
 
@@ -56,7 +57,8 @@ def _idle_trunks(assessment: Assessment, site: Site) -> dict[tuple[str, str], se
         return {}
     references = [entry for entry in address_references(site.inputs) if is_service_file(entry.member)]
     servers = [entry.address for entry in references if not state.owner_of(entry.address)]
-    local, shared = set(), set()
+    local: set[Segment] = set()
+    shared: set[Segment] = set()
     for host in configured_nodes(state):
         outside = [*servers, *(route.gateway for route in host.routes if route.gateway)]
         for interface, address in host.addresses:

@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.configs.switches.sender_checks import (
 )
 from multicast_harness._internal.ingest.configs.switches.setting_index import SettingIndex
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
@@ -140,7 +140,7 @@ def _inspected_addresses(assessment: Assessment) -> Iterator[_Fault]:
 def _static_senders(state: SiteState, switch: Switch) -> Iterator[tuple[str, str, int]]:
     """Yield the node, the port and the VLAN at which each static IPv4 address enters a switch."""
     for host in configured_nodes(state):
-        paths = []
+        paths: list[Exit] = []
         for address in host.addresses:
             if address.value.version == 4:
                 paths += host.exits[address.interface]
@@ -179,7 +179,7 @@ def _unrouted_nodes(assessment: Assessment) -> Iterator[_Fault]:
 
 def _denied_needs(assessment: Assessment) -> Iterator[_Fault]:
     """Yield the routed needs, such as a remote quorum device, whose packets a gateway denies."""
-    filters = []
+    filters: list[tuple[Switch, int, int, VlanFilter]] = []
     for host in configured_nodes(assessment.state):
         filters += _routed_filters(assessment, host)
     if not filters:

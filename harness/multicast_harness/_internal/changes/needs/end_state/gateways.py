@@ -216,7 +216,7 @@ class Gateways:
             return ""
         if any(sources[0] in subnet for subnet in subnets):
             return ""
-        return f"no subnet of {owners[0]} contains the address {sources[0]} of {host.name}"
+        return f"no subnet of {min(owners)} contains the address {sources[0]} of {host.name}"
 
     def _reach_owner(
         self, segments: Sequence[Segment], owners: dict[str, list[Segment]]

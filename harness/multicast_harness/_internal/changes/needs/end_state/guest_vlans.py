@@ -165,7 +165,7 @@ class GuestVlans:
         is_on_all_nodes = bool(segments) and all(reach.segments for reach in reaches.values())
         if not is_on_all_nodes or paths.has_exit(segments) or _is_internal(state, vlan):
             return ConnectionOutcome()
-        node_segments = []
+        node_segments: list[Segment] = []
         for port in state.switching.port_of.values():
             node_segments += filter(None, (port.segment(port.tag(other)) for other in port.vlans))
         for edge in paths.edges.upstream(paths.edges.reached_from(node_segments)):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from multicast_harness._internal.ingest.site_network.hosts import Exit
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.site.port_index import carried_vlans
 from ..assessment import Assessment
@@ -17,7 +18,7 @@ def mlag_outcomes(assessment: Assessment) -> Iterator[tuple[str, int, Connection
     state = assessment.state
     used: set[tuple[str, int]] = set()
     for host in configured_nodes(state):
-        paths = []
+        paths: list[Exit] = []
         for address in host.addresses:
             paths += host.exits[address.interface]
         for path in paths:
