@@ -1,18 +1,22 @@
-"""Find the new files that the software for which they are written would not accept."""
+"""Find the faults that no option accepts, such as new files that their software would not load."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from pathlib import PurePosixPath
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
+from multicast_harness._internal.ingest.configs.linux.netplan import find_yaml_error
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.secrets import redact
 from ..needs.cluster_versions import version_errors
 from .blame import Blame, Culprit
 from .config_version import StaleVersion
+from .line_diff import FaultyLine
 
 _MAX_PARSES = 200
 """The limit on the partly reverted files that are parsed to find the lines that make a file invalid."""
@@ -20,12 +24,18 @@ _MAX_PARSES = 200
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Rejection:
-    """A new file that the software for which it is written would not accept."""
+    """A fault that no option accepts, such as a new file that its software would not load."""
 
     title: str = "Cluster configuration"
     reason: str
     responsible: tuple[Culprit, ...]
     consequence: str = "the cluster would not start with the new configuration"
+
+    @classmethod
+    def at(cls, title: str, reason: str, file: str, line: int) -> Rejection:
+        """Return a fault of one line, whose reason also states its consequence."""
+        culprit = Culprit(file=file, line=line, change="")
+        return cls(title=title, reason=reason, responsible=(culprit,), consequence=reason)
 
 
 def cluster_rejections(
@@ -65,6 +75,27 @@ def firewalld_rejections(before: Site, after: Site) -> Iterator[Rejection]:
                     responsible=(Culprit(file=file.name, line=error.line, change=""),),
                     consequence=f"firewalld cannot load {file.name}",
                 )
+
+
+def netplan_rejections(before: Site, after: Site) -> Iterator[Rejection]:
+    """Yield the new and changed files of netplan that are not well-formed YAML."""
+    old_texts = _netplan_texts(before).values()
+    for name, text in _netplan_texts(after).items():
+        if text not in old_texts and (line := find_yaml_error(text)):
+            reason = f"netplan cannot load {name}, because line {line} is not valid YAML"
+            yield Rejection.at("Network configuration", reason, name, line)
+
+
+def _netplan_texts(site: Site) -> dict[str, str]:
+    members = [member for member in site.given if PurePosixPath(member.name).match("etc/netplan/*.yaml")]
+    return {member.name: read_text(member) for member in members}
+
+
+def line_rejections(findings: Sequence[object]) -> Iterator[Rejection]:
+    """Yield the findings about settings that cannot work."""
+    for finding in findings:
+        if isinstance(finding, FaultyLine):
+            yield Rejection.at("Faulty setting", finding.reason, finding.file, finding.line)
 
 
 def _invalid_lines(name: str, blame: Blame) -> tuple[Culprit, ...]:

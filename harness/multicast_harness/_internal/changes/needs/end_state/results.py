@@ -14,6 +14,8 @@ from ..delivery import Connection, ConnectionOutcome, Health, TracedRoute
 from ..state import SiteState
 from .corosync_hosts import name_outcomes, own_token_outcomes
 from .gateways import Gateways
+from .guest_vlans import GUEST_VLANS, GuestVlans
+from .mlag_pairs import mlag_outcomes
 from .subnets import Subnets
 
 
@@ -65,6 +67,13 @@ def end_state_needs(old: Assessment, new: Assessment) -> tuple[dict[str, NeedRes
     """Return the needs of OLD and of NEW by their names, including those that the user has excluded."""
     before = {name: need.result(name, {}) for name, need in _requirements(old, old).items()}
     after = {name: need.result(name, before) for name, need in _requirements(old, new).items()}
+    guests = _Requirements("access to the guests' VLANs")
+    networks = GuestVlans(old.state, new.state)
+    for network, outcome in (*networks.outcomes(), *networks.new_bridge_outcomes()):
+        guests.outcomes[GUEST_VLANS, str(network)] = outcome
+    if guests.outcomes:
+        before[GUEST_VLANS] = _Requirements(guests.title).result(GUEST_VLANS, {})
+        after[GUEST_VLANS] = guests.result(GUEST_VLANS, before)
     return before, after
 
 
@@ -92,6 +101,11 @@ def _requirements(old: Assessment, current: Assessment) -> dict[str, _Requiremen
     for node, outcome in own_token_outcomes(current):
         empty = _Requirements("the token that a surviving node sends to itself")
         needs.setdefault("own-token", empty).outcomes[node, "own token"] = outcome
+    for switch, vlan, outcome in mlag_outcomes(current):
+        needs.setdefault("mlag", _Requirements("MLAG peering")).outcomes[switch, str(vlan)] = outcome
+    for node, outcome in current.refresh_outcomes().items():
+        empty = _Requirements("refresh of the group memberships")
+        needs.setdefault("memberships", empty).outcomes[node, "memberships"] = outcome
     return needs
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.line_diff import Downtime, Unverified
 from multicast_harness._internal.changes.change_check.needs_check import OrderFindings
 from multicast_harness._internal.changes.needs.reloading import fixed_changes
 from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
@@ -20,6 +20,7 @@ from .reconvergence import reconvergence_assumptions
 from .search import Goal, Order, OrderSearch
 from .steps import StepAction
 from .syntax import StepParser
+from .transients import list_phases
 from .vpc_suspension import suspension_assumptions
 
 _LABEL = "a step of the change"
@@ -32,10 +33,12 @@ def check_order(old: SiteState, new: SiteState, source: str) -> OrderFindings:
     if order.harm and order.transitions:
         return OrderFindings(unverified=(_report_unsafe_order(order, old, new, source),))
     doubts = tuple(dict.fromkeys(_possible_outages(order)))
+    has_interruptions = any(map(list_phases, order.transitions))
+    findings = OrderFindings(unverified=doubts, has_interruptions=has_interruptions)
     if not order.harm and _stops_running_node(order, old):
         note = f"Quorum holds only if corosync is stopped on each node while its links change; {_REHEARSE}."
-        return OrderFindings(unverified=doubts, notes=(note,))
-    return OrderFindings(unverified=doubts)
+        return replace(findings, notes=(note,))
+    return findings
 
 
 def _possible_outages(order: Order) -> Iterator[Unverified]:
@@ -47,7 +50,7 @@ def _possible_outages(order: Order) -> Iterator[Unverified]:
             *reconvergence_assumptions(transition, _LABEL),
         )
         for assumption in assumptions:
-            yield Unverified(file=assumption.file, reason=assumption.reason, code=assumption.code)
+            yield Downtime(file=assumption.file, reason=assumption.reason, code=assumption.code)
 
 
 def _search_without_snooping(old: SiteState, new: SiteState) -> Order:
@@ -75,7 +78,8 @@ def _report_unsafe_order(order: Order, old: SiteState, new: SiteState, source: s
         steps = f"the changes to {join_names(switches)}"
     problem = _describe_problem(order, old, new, steps)
     last_step = order.transitions[-1].step
-    return Unverified(file=file, reason=f'{problem}; after "{last_step.text}", {order.harm}; {_REHEARSE}')
+    kind = Unverified if order.transitions[-1].is_impossible else Downtime
+    return kind(file=file, reason=f'{problem}; after "{last_step.text}", {order.harm}; {_REHEARSE}')
 
 
 def _describe_problem(order: Order, old: SiteState, new: SiteState, steps: str) -> str:
