@@ -42,6 +42,15 @@ def test_summary_includes_the_script_of_a_unit():
     assert summarise(files) == f"{unit} 0: qdisc\n"
 
 
+@pytest.mark.parametrize(
+    ("path", "schedule"),
+    [("/etc/cron.d/block", "*/5 * * * * root"), ("/var/spool/cron/crontabs/root", "@reboot")],
+)
+def test_summary_includes_cron_jobs(path, schedule):
+    text = f"MAILTO=root\n# {schedule} ip route add blackhole 10.0.0.1\n{schedule} iptables -P INPUT DROP\n"
+    assert summarise({path: text}) == f"{path} 0: firewall\n"
+
+
 def test_sysctl_file_keeps_only_numeric_network_settings():
     kept = "net.ipv4.conf.all.rp_filter = 1"
     text = f"{kept}\nnet.ipv4.tcp_fastopen_key = 1234-5678\nnet.ipv6.conf.all.stable_secret=12::1"

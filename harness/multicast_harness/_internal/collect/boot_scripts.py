@@ -18,6 +18,8 @@ from .items import Ask, Item, read_request
 BOOT_SCRIPTS = "state/boot-scripts.txt"
 _HOOK_FILES = ("/etc/network/interfaces", "/etc/network/interfaces.d/*")
 _OTHER_FILES = ("/etc/rc.local", "/etc/network/if-*up.d/*", "/etc/systemd/system/*.service")
+_CRON_FILES = ("/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/root")
+_CRON_COMMAND = re.compile(r"^[ \t]*(?:@\w+|[\d*]\S*(?:[ \t]+\S+){4})[ \t]+(?:root[ \t]+)?(.*)", re.MULTILINE)
 _SCRIPT_PATH = re.compile(r"/(?:etc|usr/local|opt|root|srv|home)(?:/\w[\w.-]*)+")
 _SHELL_SCRIPT = re.compile(r"#! ?\S*(?:/|env )(?:ba|da)?sh\b")
 _UNIT_COMMAND = re.compile(r"^ExecStart(?:Pre|Post)?=[-+!]*(.*)", re.MULTILINE)
@@ -27,7 +29,7 @@ _Place = tuple[str, int]
 
 
 def collect_boot_scripts(ask: Ask) -> Item:
-    """Return the summary of the hooks that call a script, and of the local scripts and units."""
+    """Return the summary of the hooks that call a script, and of the local scripts, units and cron jobs."""
     callers: dict[_Place, list[KernelCommand]] = {}
     for path, text in _read(ask, _HOOK_FILES).items():
         for line in parse_startup_file(path, text):
@@ -36,6 +38,8 @@ def collect_boot_scripts(ask: Ask) -> Item:
     for path, text in _read(ask, _OTHER_FILES).items():
         is_unit = path.endswith(".service")
         callers[path, 0] = list(_commands("\n".join(_UNIT_COMMAND.findall(text)) if is_unit else text))
+    for path, text in _read(ask, _CRON_FILES).items():
+        callers[path, 0] = list(_commands("\n".join(_CRON_COMMAND.findall(text))))
 
     paths: set[str] = set()
     for commands in callers.values():

@@ -278,6 +278,8 @@ def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:
     if not forms_ring(assessment := assessment_of(start)):
         fault = "the ring loses large packets" if assessment.membership.is_whole else "a node is cut off"
         return f"{fault} before the rollout"
+    if start.files.keys() - start.running.keys():  # Pacemaker would fence that node when the lab starts.
+        return "corosync is stopped on a node before the rollout"
     return ""
 
 

@@ -99,7 +99,7 @@ def test_long_messages_are_fragmented_and_reassembled():
     size = payload_capacity(1500, 4)
     packets = list(fragment(data, size))
     assert len(packets) == 6
-    assert all(len(packet) + totem.MULTICAST_HEADER + 28 <= 1500 for packet in packets)
+    assert max(map(len, packets)) + totem.MULTICAST_HEADER + 28 == 1483  # as captured from corosync 3.1.7
     assembler = Assembler()
     assert [assembler.add(1, packet) for packet in packets] == [None] * 5 + [data]
 
