@@ -30,8 +30,8 @@ from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cab
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
-from .cluster_keys import ClusterKeys
 from .flows import NamedFlow
+from .start_state.cluster_keys import ClusterKeys
 from .switching import Outage, PoweredLayout, Switching
 
 _Value_co = TypeVar("_Value_co", covariant=True)

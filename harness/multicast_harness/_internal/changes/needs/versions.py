@@ -33,15 +33,15 @@ from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.site.neighbours import Neighbour
 from .card_names import renamed_cards
-from .cluster_keys import ClusterKeys
 from .cluster_stack import guess_policy, lacks
 from .cluster_versions import resolve_clusters, version_assumptions
 from .evidence import current_card_names
 from .flows import NamedFlow, parse_named_flow
-from .foreign_addresses import with_foreign_addresses
 from .outside_hosts import OutsideHosts, interface_addresses
 from .service_files import owners_of, read_service_files
 from .stand_in_nodes import USUAL_PREFIX, stand_in_assumptions, stand_in_node
+from .start_state.cluster_keys import ClusterKeys
+from .start_state.foreign_addresses import with_foreign_addresses
 from .state import RolloutSetting, SharedAddress, SiteState, cluster_nodes, link_addresses, parse_address
 from .switching import reachable_vlans
 

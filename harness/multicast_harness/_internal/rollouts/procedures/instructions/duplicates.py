@@ -28,7 +28,7 @@ def _removal(duplicate: ForeignAddress, node: str, peers: tuple[str, ...]) -> In
         f"network configuration. On Linux, run `ip address flush to {address}` in that device, not on {node}."
     )
     flush = f"ip neighbour flush to {address}"
-    check = f"ip neighbour show to {address} | {{ ! grep -qi {quote(duplicate.mac)}; }}"
+    check = f"ip neighbour show to {address} | {{ ! grep -q -i {quote(duplicate.mac)}; }}"
     undo = f"Do not restore the duplicate. If {duplicate.owner} needs an address, give it an unused one."
     device = (duplicate.owner,)
     return Instructions(

@@ -9,8 +9,8 @@ from multicast_harness._internal.facts.hosts import Neighbour
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import AddressRemoval
-from .evidence import is_same_host, read_evidence
-from .state import ForeignAddress, SiteState, parse_address
+from ..evidence import is_same_host, read_evidence
+from ..state import ForeignAddress, SiteState, parse_address
 
 
 def with_foreign_addresses(start: SiteState, old: Site, new: Site) -> SiteState:
