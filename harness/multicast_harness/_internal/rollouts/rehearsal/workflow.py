@@ -263,7 +263,7 @@ def _choose_backend() -> str:
     return backends.default_for_replicas()
 
 
-def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:
+def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:  # noqa: PLR0911  one return per reason
     """Return the reason why the fencing software cannot run, or an empty string."""
     start = rollout.parser.old
     for program in _FENCING_PROGRAMS.get(start.setting.policy, ()):
