@@ -116,7 +116,7 @@ def test_static_group_counts_towards_the_group_limit():
     assert random_causes(verdict_of(network, traffic, "deliver: s, result: all")) == ["join-order"]
 
 
-@pytest.mark.parametrize(("mtu", "status"), [(1482, Status.FAILED), (1483, Status.PASSED)])
+@pytest.mark.parametrize(("mtu", "status"), [(1478, Status.FAILED), (1479, Status.PASSED)])
 def test_small_port_mtu_stalls_a_cluster_with_small_messages(mtu, status):
     network = one_switch(third=f"port_mtu: {mtu}")
     assert verdict_of(network, CLUSTER, "cluster: ring, at: 20s, longest_pause: 10s").status is status
@@ -409,3 +409,10 @@ def test_first_ring_that_is_abandoned_for_the_whole_run_is_a_race():
     network = one_switch(third="firewall: {iptables: ['-A OUTPUT -p udp --sport 5404:5405 -j DROP']}")
     verdict = verdict_of(network, CLUSTER, "cluster: ring, at: 20s, since: 5s, new_rings: 0")
     assert parameters_of(verdict, AssumptionCode.BUILT_IN_PROGRAM, "subject") == ["unstable-ring"]
+
+
+@pytest.mark.parametrize(("mtu", "status"), [(1380, Status.FAILED), (1395, Status.PASSED)])
+def test_fixed_knet_mtu_above_a_port_mtu_stalls_the_first_ring(mtu, status):
+    traffic = "ring: {corosync: all, transport: knet, knet_mtu: 1400, messages: 1/s}"
+    expectation = "cluster: ring, at: 29s, since: 15s, longest_pause: 5s"
+    assert verdict_of(one_switch(third=f"port_mtu: {mtu}"), traffic, expectation).status is status

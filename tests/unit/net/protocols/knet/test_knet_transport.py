@@ -168,5 +168,5 @@ def test_with_encryption_a_black_hole_on_an_unused_link_keeps_packets_small():
 
 def test_a_fixed_mtu_needs_no_probes():
     pair = Pair(fixed_mtu=1200).run(40)
-    assert pair.sizes() == [(2.4, 1146)]
+    assert pair.sizes() == [(2.2, 1146)]
     assert {size for _, size in pair.sent} == {54}

@@ -83,7 +83,7 @@ class PathMtuDiscovery:
         return self._crypto.data_mtu(link.config.largest_udp_payload)
 
     def link_changed(self, link: Link, now: float) -> None:
-        """Abandon the current round and start a new round at the next tick.
+        """Abandon the current round and request a new round.
 
         A link that comes up also resets the data MTU to the minimum.
         """
@@ -166,7 +166,8 @@ class PathMtuDiscovery:
     def _request_round(self, now: float) -> None:
         self._search = None
         self._is_round_requested = True
-        self.due_s = (last_tick_until(now) + 1) * TICK_S
+        # Kronosnet can apply a fixed MTU before the next ring forms, so too large a value stalls that ring.
+        self.due_s = now if self._config.fixed_mtu else (last_tick_until(now) + 1) * TICK_S
 
     def _schedule_round(self, now: float) -> None:
         if self._config.fixed_mtu or not self._unsettled:
