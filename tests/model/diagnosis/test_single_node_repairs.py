@@ -64,6 +64,15 @@ def test_differing_corosync_conf_changes_only_on_its_node(version):
         assert {block.devices for block in step.commands} == {("n3",)}
 
 
+def test_zero_ttl_on_one_node_breaks_the_start_of_a_rehearsal():
+    usual = corosync_conf("udp").replace("totem {", "totem {\n interface {\n  ringnumber: 0\n  ttl: 1\n }")
+    nodes = {number: {CONFIG: usual} for number in NODES}
+    nodes[3] = {CONFIG: usual.replace("ttl: 1", "ttl: 0")}
+
+    assert [edit.device for edit in diagnose(nodes).change.edits] == ["n3"]
+    assert predicted_steps()
+
+
 def nodes_with_other_key():
     nodes = {}
     for number, key in zip(NODES, (USUAL_KEY, USUAL_KEY, OTHER_KEY), strict=True):

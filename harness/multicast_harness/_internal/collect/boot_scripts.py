@@ -10,9 +10,9 @@ import glob
 import re
 from collections.abc import Iterable, Iterator
 
-from ..site.kernel_commands import KernelCommand, Subject, Verb, parse_shell_line
-from ..site.shell_lines import without_comment
-from ..site.startup_lines import parse_startup_file
+from ..site.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_shell_line
+from ..site.scripts.shell_lines import without_comment
+from ..site.scripts.startup_lines import parse_startup_file
 from .items import Ask, Item, read_request
 
 BOOT_SCRIPTS = "state/boot-scripts.txt"

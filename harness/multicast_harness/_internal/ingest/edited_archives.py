@@ -12,7 +12,7 @@ from functools import cached_property
 
 from ..plan.types.devices import FirewallCommand
 from ..site.firewall import Table
-from ..site.startup_lines import is_sysctl_file
+from ..site.scripts.startup_lines import is_sysctl_file
 from ..site.ufw_files import UFW_FILES, listing_after_reload
 from .bundles import InputFileError, Member
 from .bundles.service_files import all_files, firewalld_item, is_proxmox_file

@@ -16,15 +16,15 @@ from ..facts import KernelSetting
 from ..facts.hosts import BridgeVlans, Interface, Route, RouteTable, RoutingRule
 from ..site.firewall import RuleLine, parse_rule_lines
 from ..site.hosts import BRIDGE_PORT
-from ..site.kernel_commands import (
+from ..site.linux_commands import parse_command
+from ..site.openings import parse_insertion
+from ..site.scripts.kernel_commands import (
     KernelCommand,
     Subject,
     Verb,
     parse_kernel_command,
 )
-from ..site.linux_commands import parse_command
-from ..site.openings import parse_insertion
-from ..site.startup_lines import StartupLine
+from ..site.scripts.startup_lines import StartupLine
 from .bundles import InputFileError
 
 LIVE_NETWORK, LIVE_FIREWALL = "/running-network.commands", "/running-firewall.commands"

@@ -9,8 +9,8 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NamedTuple
 
 from .firewall import Table
-from .kernel_commands import KernelCommand
-from .startup_lines import StartupLine, boot_order, parse_startup_file
+from .scripts.kernel_commands import KernelCommand
+from .scripts.startup_lines import StartupLine, boot_order, parse_startup_file
 
 HOSTS_FILE = "/etc/hosts"
 

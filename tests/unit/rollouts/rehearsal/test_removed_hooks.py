@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness._internal.changes.change_check.line_diff import changed_settings
-from multicast_harness._internal.changes.needs.hook_effects import keeps_paths
+from multicast_harness._internal.changes.needs.hooks.effects import keeps_paths
 from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
 from multicast_harness._internal.ingest.site_network.hosts import RecordedFault, RecordedState
 from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
@@ -13,7 +13,7 @@ from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
 from multicast_harness._internal.rollouts.rehearsal.links import reconcile
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.linux_commands import parse_command
-from multicast_harness._internal.site.startup_lines import parse_startup_file
+from multicast_harness._internal.site.scripts.startup_lines import parse_startup_file
 
 from support.sites.rehearsed_hosts import parse_host
 

@@ -30,11 +30,11 @@ from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.devices import VlanFilter
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
 )
 from .evidence import has_settled_hooks
-from .hook_effects import hook_effects, keeps_paths
+from .hooks.effects import hook_effects, keeps_paths
 from .state import SiteState
 
 _SELECTORS = {

@@ -118,7 +118,7 @@ class MulticastDelivery:
 
     def __init__(self, state: SiteState) -> None:
         self._state = state
-        self._results: dict[tuple[_Subnet, Address], _SubnetResult] = {}
+        self._results: dict[tuple[_Subnet, Address, int], _SubnetResult] = {}
         self._previous_delivery: MulticastDelivery | None = None
 
     def outcome(self, connection: Connection) -> ConnectionOutcome:
@@ -309,19 +309,20 @@ class MulticastDelivery:
         config = state.running.get(connection.receiver)
         if receiver_address is None or config is None:
             return None
-        key = receiver_address.value.network, connection.group
+        ttl = state.running.get(connection.sender, config).ttl
+        key = receiver_address.value.network, connection.group, ttl
         if key not in self._results:
             self._results[key] = self._simulate_subnet(*key, config)
         return self._results[key]
 
-    def _simulate_subnet(self, subnet: _Subnet, group: Address, config: ClusterConfig) -> _SubnetResult:
+    def _simulate_subnet(
+        self, subnet: _Subnet, group: Address, ttl: int, config: ClusterConfig
+    ) -> _SubnetResult:
         state = self._state
         members = self._members(subnet)
         network = describe_network(state, subnet, members)
         # The tracer checks the MTUs, so small packets suffice.
-        workload = Workload(
-            transport=config.transport.value, group=str(group), port=config.port, ttl=config.ttl
-        )
+        workload = Workload(transport=config.transport.value, group=str(group), port=config.port, ttl=ttl)
         trial = _Trial(
             network=json.dumps(network),
             members=tuple(network["nodes"]),

@@ -24,10 +24,10 @@ from multicast_harness._internal.site.changes import (
     SiteEdit,
     SwitchCommands,
 )
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.patches import apply_hunks
+from multicast_harness._internal.site.scripts.kernel_commands import (
     parse_kernel_command,
 )
-from multicast_harness._internal.site.patches import apply_hunks
 from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.terminal import replace_unprintable
 from . import cluster, firewalld, firewalls

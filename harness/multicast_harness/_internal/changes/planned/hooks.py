@@ -16,12 +16,12 @@ from multicast_harness._internal.net.protocols.firewall.rules import FirewallRul
 from multicast_harness._internal.net.protocols.firewall.set_matching import History, Matcher
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
     Verb,
     parse_kernel_command,
 )
-from multicast_harness._internal.site.startup_lines import (
+from multicast_harness._internal.site.scripts.startup_lines import (
     StartupLine,
     parse_startup_file,
 )

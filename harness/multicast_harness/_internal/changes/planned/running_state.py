@@ -16,7 +16,7 @@ from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
 from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
     Subject,
     Verb,

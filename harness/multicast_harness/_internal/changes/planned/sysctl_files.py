@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from multicast_harness._internal.site.host_files import HostFile, startup_commands
-from multicast_harness._internal.site.kernel_commands import KernelCommand
-from multicast_harness._internal.site.startup_lines import boot_order, is_sysctl_file
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
+from multicast_harness._internal.site.scripts.startup_lines import boot_order, is_sysctl_file
 from .files import NoPatchError, PlannedFiles
 
 _OWN_FILE = "/etc/sysctl.d/99-zz-cluster.conf"

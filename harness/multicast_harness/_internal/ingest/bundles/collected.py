@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.collect.commands import LISTINGS
 from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.startup_lines import (
+from multicast_harness._internal.site.scripts.startup_lines import (
     SYSCTL_CONF,
     is_sysctl_file,
 )

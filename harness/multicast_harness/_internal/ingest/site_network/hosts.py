@@ -23,11 +23,11 @@ from multicast_harness._internal.site.host_files import (
 from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface, resolve_interface
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
     Subject,
 )
-from multicast_harness._internal.site.linux_commands import LinuxCommand
 from ..configs.read import Configuration
 from ..draft.bonds import kernel_mode
 

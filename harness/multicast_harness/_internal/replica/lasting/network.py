@@ -19,14 +19,14 @@ from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.hosts import HostInterface
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
+from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
     Subject,
     Verb,
     parse_kernel_command,
 )
-from multicast_harness._internal.site.linux_commands import LinuxCommand, sysctl_path
-from multicast_harness._internal.site.startup_lines import (
+from multicast_harness._internal.site.scripts.startup_lines import (
     is_sysctl_file,
     parse_startup_file,
 )

@@ -12,13 +12,13 @@ from multicast_harness._internal.ingest.site_network.hosts import Host, Recorded
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.replica.kernel_state.comparison import HostNetworkState
 from multicast_harness._internal.replica.kernel_state.model import HostState
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.linux_commands import LinuxCommand, command
+from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
     Subject,
     Verb,
     parse_kernel_command,
 )
-from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 
 
 def recorded_faults(

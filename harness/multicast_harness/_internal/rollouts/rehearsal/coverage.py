@@ -29,8 +29,13 @@ from multicast_harness._internal.plan.types.fencing import FencingKind, FencingP
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
 from ..procedures.ordering.steps import StepAction, StepTransition
 from ..procedures.ordering.transients import restarts_link
-from .host_coverage import applied_changes, runs_ignored_tree, unsupported_interfaces
-from .live_coverage import is_applied_live, live_places
+from .host_coverage import (
+    applied_changes,
+    is_applied_live,
+    live_places,
+    runs_ignored_tree,
+    unsupported_interfaces,
+)
 from .switch_coverage import Place, partly_applied_lines, path_lines, traffic_lines
 
 _FAILURE_SETTINGS = frozenset({ChangeEffect.FAILOVER, ChangeEffect.SHRINKING})

@@ -20,7 +20,7 @@ from multicast_harness._internal.site.host_settings.interfaces import (
 )
 from multicast_harness._internal.site.host_settings.options import translate
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.scripts.kernel_commands import (
     Subject,
     Verb,
     parse_kernel_command,

@@ -19,10 +19,10 @@ from multicast_harness._internal.changes.needs.crossings import (
     TrafficAspect,
     traced_routes,
 )
+from multicast_harness._internal.changes.needs.hooks.returning_faults import returning_faults
 from multicast_harness._internal.changes.needs.hops import HostHop, PortHop
 from multicast_harness._internal.changes.needs.ignored_lines import IgnoredLine, IgnoredLines
 from multicast_harness._internal.changes.needs.packets import denies_packet
-from multicast_harness._internal.changes.needs.returning_faults import returning_faults
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector

@@ -14,7 +14,7 @@ from itertools import pairwise
 
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.devices import Settings, StaticGroup, Tunnel, state
-from multicast_harness._internal.site.shell_lines import CONDITIONAL, QUIET, TEE, split_commands
+from multicast_harness._internal.site.scripts.shell_lines import CONDITIONAL, QUIET, TEE, split_commands
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
 from .decisions import harmless_if, used_if

@@ -9,13 +9,13 @@ from dataclasses import replace
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
 from multicast_harness._internal.ingest.site_network.hosts import Host, RecordedFault
 from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.linux_commands import HANDLE
+from multicast_harness._internal.site.openings import parse_insertion
+from multicast_harness._internal.site.scripts.kernel_commands import (
     Subject,
     Verb,
     parse_kernel_command,
 )
-from multicast_harness._internal.site.linux_commands import HANDLE
-from multicast_harness._internal.site.openings import parse_insertion
 from ..ordering.kernel_state import NetworkChange
 from .file_steps import Loading, file_instructions
 from .kernel_checks import kernel_checks, lacks, shows

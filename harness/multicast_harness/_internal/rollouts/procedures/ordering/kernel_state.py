@@ -18,12 +18,12 @@ from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAU
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface
 from multicast_harness._internal.site.host_settings.options import ARP_MONITOR
 from multicast_harness._internal.site.hosts import BRIDGE_PORT
-from multicast_harness._internal.site.kernel_commands import (
+from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
     Subject,
     Verb,
 )
-from multicast_harness._internal.site.startup_lines import (
+from multicast_harness._internal.site.scripts.startup_lines import (
     is_sysctl_file,
     parse_startup_file,
 )

@@ -11,12 +11,12 @@ from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.edited_archives import boot_commands
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.host_files import StartupCommand
-from multicast_harness._internal.site.kernel_commands import KernelCommand, Subject, Verb
-from .crossings import RouteSource
-from .evidence import is_same_host
-from .hook_effects import hook_effects, script_summaries
-from .hook_firewalls import HookedFirewall, loaded_rules, opened_packets
-from .state import SiteState
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
+from ..crossings import RouteSource
+from ..evidence import is_same_host
+from ..state import SiteState
+from .effects import hook_effects, script_summaries
+from .firewalls import HookedFirewall, loaded_rules, opened_packets
 
 _PLAIN_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 _OF_STOCK_SCRIPTS = frozenset({Subject.LINK, Subject.ADDRESS, Subject.VLAN, Subject.UNKNOWN})

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import lru_cache
 
-from ..secrets import HIDDEN
+from multicast_harness._internal.secrets import HIDDEN
 from .kernel_commands import KernelCommand, Subject, parse_shell_line, sysctl_assignment
 from .shell_lines import CONDITIONAL, QUIET, split_commands, without_comment
 

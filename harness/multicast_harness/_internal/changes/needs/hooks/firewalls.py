@@ -15,12 +15,12 @@ from multicast_harness._internal.net.protocols.firewall.packet import Direction,
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, TooManyRulesError
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.site.host_files import StartupCommand
-from multicast_harness._internal.site.kernel_commands import Subject, Verb
 from multicast_harness._internal.site.linux_commands import LinuxCommand, firewall_call
-from .crossings import RouteSource
-from .hops import HostHop
-from .membership_filters import membership_messages
-from .state import SiteState
+from multicast_harness._internal.site.scripts.kernel_commands import Subject, Verb
+from ..crossings import RouteSource
+from ..hops import HostHop
+from ..membership_filters import membership_messages
+from ..state import SiteState
 
 
 class HostFlow(NamedTuple):

@@ -8,8 +8,8 @@ from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS, parse
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.site.kernel_commands import KernelCommand, Subject
-from .evidence import is_same_host
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject
+from ..evidence import is_same_host
 
 _HARMLESS_SETTINGS = {
     "arp_ignore": {"0", "1"},  # A traced path always ends at the interface that has the address.

@@ -11,8 +11,8 @@ from fnmatch import fnmatchcase
 from ipaddress import IPv4Network, IPv6Network, ip_network
 from itertools import pairwise
 
-from .linux_commands import sysctl_path
-from .openings import ChainAddress
+from ..linux_commands import sysctl_path
+from ..openings import ChainAddress
 from .shell_lines import QUIET, SHELLS, TEE, split_commands
 
 

@@ -1,0 +1,1 @@
+"""Parsers for the shell commands, hooks and sysctl files that change the network state of a host."""
