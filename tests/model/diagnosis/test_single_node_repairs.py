@@ -198,3 +198,21 @@ def test_uncollected_node_that_left_a_multicast_ring_is_off_unless_it_answers_ar
     old = write_site(Path("old"), [(1, 2)], nodes, "udp")
     result = rehearse(old, collected_sites.write_fix(Path("new"), {}), lab=False)
     assert result.runbook.trial.results[0].slot.transition.after.off == off
+
+
+def test_switch_gets_a_querier_if_only_the_logs_show_that_it_needs_one():
+    switch = "! device: sw1 (DCS-7050TX-48, EOS-4.28.3M)\nhostname sw1\nvlan 20\n"
+    nodes = {}
+    for number in NODES:
+        switch += f"interface Ethernet{number}\n   description n{number} eth1\n   switchport access vlan 20\n"
+        prefix = f"n{number} corosync[9]:   [TOTEM ]"
+        log = f"Mar 02 10:00:00 {prefix} Initializing transport (UDP/IP Multicast).\n"
+        log += "".join(f"Mar 02 10:04:{second} {prefix} Retransmit List: 16 17\n" for second in range(25, 60))
+        nodes[number] = {"journalctl -u corosync": log}
+    old = write_site(Path("old"), overrides=nodes, transport="udp")
+    (old / "sw1.cfg").write_text(switch + "interface Vlan20\n   ip address 10.0.0.250/24\nend\n")
+
+    change = diagnose_case([old], lab=False, within_s=3600).change
+
+    assert [edit.device for edit in change.edits] == ["sw1"]
+    assert "ip igmp snooping vlan 20 querier" in change.switch_commands("sw1").commands

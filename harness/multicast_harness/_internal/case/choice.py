@@ -106,6 +106,9 @@ def _search(
         selection = ranking.extend(selection, [proposal])
 
     open_causes = [cause for cause in causes_to_fix(reading) if not _covers(selection, cause, ranking)]
+    for querier in multicast_fixes.switch_queriers(needs, open_causes, simulation):
+        if (extended := ranking.evaluate((*selection.parts, querier))).is_usable:
+            return extended
     for workaround in multicast_fixes.workarounds(needs, open_causes, diagnosed):
         extended = ranking.evaluate(
             (*selection.parts, multicast_fixes.with_preferred_fix(workaround, diagnosed))

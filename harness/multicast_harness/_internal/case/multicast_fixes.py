@@ -1,4 +1,4 @@
-"""Propose the workarounds for lost multicast: a querier on the nodes' bridges, and a unicast transport."""
+"""Propose fixes for lost multicast: a querier on a switch or on the nodes, and a unicast transport."""
 
 from __future__ import annotations
 
@@ -17,14 +17,31 @@ from ..site.changes import HostCommands
 from .change import propose
 from .presentation.content import FixStep
 from .proposals import Proposal, describe_nodes
+from .repair import untested_queriers
+from .simulation import Simulation
 from .site_needs import SiteNeeds
 
 _FILTERED = "all-multicast-filtered"
 _ON_SWITCHES = (*QUERIER_CAUSES, "port-filters-igmp", "port-filters-multicast")
+_NO_QUERIER = ("snooping-without-querier", "querier-in-other-vlan")
 _HYPOTHESIS = "replica-hypothesis"
 _QUERIER_OPTIONS = (("mcast_router", 2, 1), ("mcast_query_use_ifaddr", 1, 0), ("mcast_querier", 1, 0))
 """Each option, its new value and its default. A host ignores its own queries, so it needs mcast_router."""
+_FLOODS = (
+    "the model delivers this multicast without a querier, so it cannot test the fix; "
+    "if the fault persists, change corosync to a unicast transport"
+)
 _RESTART = "nodes with different transports cannot communicate until corosync has restarted on all of them"
+
+
+def switch_queriers(needs: SiteNeeds, causes: Sequence[Cause], simulation: Simulation) -> Iterator[Proposal]:
+    """Yield a querier on each switch, if only the evidence shows that the cluster needs one."""
+    lacking = tuple(cause for cause in causes if cause.key in _NO_QUERIER and not cause.doubtful)
+    if not lacking or needs.unmet or simulation.forecast is None:
+        return
+    for repair in untested_queriers(simulation.forecast):
+        fix = replace(repair.fix, is_verified=False, notes=(_FLOODS, *repair.fix.notes))
+        yield Proposal(fix=fix, causes=lacking)
 
 
 def workarounds(

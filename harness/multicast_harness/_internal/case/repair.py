@@ -107,9 +107,20 @@ def untested_repairs(forecast: Forecast, reason: str) -> Iterator[Repair]:
     for change in _candidates(forecast, ()):
         is_named = any((site.switch or site.host) in reason for site in changed_sites(change))
         if change.risk is Risk.NONE and is_named:
-            with suppress(HarnessError):
-                fixed = apply_changes(forecast.variant, (change,))
-                yield _repair(forecast, fixed, Fix(moves=(change,), plan=build(fixed)))
+            yield from _untested(forecast, change)
+
+
+def untested_queriers(forecast: Forecast) -> Iterator[Repair]:
+    """Yield the changes that enable a querier on a switch."""
+    for change in _candidates(forecast, ()):
+        if _adds_querier(change, ()) and all(site.switch for site in changed_sites(change)):
+            yield from _untested(forecast, change)
+
+
+def _untested(forecast: Forecast, change: CandidateChange) -> Iterator[Repair]:
+    with suppress(HarnessError):
+        fixed = apply_changes(forecast.variant, (change,))
+        yield _repair(forecast, fixed, Fix(moves=(change,), plan=build(fixed)))
 
 
 def _repair(failing: Forecast, fixed: LoadedVariant, fix: Fix) -> Repair:

@@ -232,3 +232,9 @@ def test_runbook_takes_the_undo_command_from_the_archive(tmp_path, listing, text
     assert not step.obstacles
     assert any(command in block.lines for block in step.commands)
     assert any(undo in "\n".join(block.lines) for block in step.undo)
+
+
+@pytest.mark.parametrize("verb", ["add", "replace"])
+def test_address_is_deleted_together_with_its_hook(tmp_path, verb):
+    hook = f"ip addr {verb} 10.0.0.1/24 dev eno1"
+    assert changed_lines(plan(tmp_path, hook, "ip address del 10.0.0.1/24 dev eno1")) == [f"- post-up {hook}"]

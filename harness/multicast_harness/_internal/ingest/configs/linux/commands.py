@@ -156,7 +156,7 @@ def _ip(host: Host, words: Sequence[str]) -> LineStatus:
     match _without_options(words):
         case ["link" | "l", "set", *change] if change and "group" not in change[:1]:
             return _link_set(host, change)
-        case ["addr" | "address" | "a", "add", what, "dev", name, *more]:
+        case ["addr" | "address" | "a", "add" | "replace", what, "dev", name, *more]:
             host.add_address(host.link(name), what, needs_prefix=False)
             return used_if(set(more[::2]) <= {"label", "brd", "broadcast"})
         case ["link" | "l", "add", *new]:
