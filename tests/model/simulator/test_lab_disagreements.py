@@ -416,3 +416,11 @@ def test_fixed_knet_mtu_above_a_port_mtu_stalls_the_first_ring(mtu, status):
     traffic = "ring: {corosync: all, transport: knet, knet_mtu: 1400, messages: 1/s}"
     expectation = "cluster: ring, at: 29s, since: 15s, longest_pause: 5s"
     assert verdict_of(one_switch(third=f"port_mtu: {mtu}"), traffic, expectation).status is status
+
+
+@pytest.mark.parametrize(("states", "status"), [("NEW", Status.FAILED), ("NEW,ESTABLISHED", Status.PASSED)])
+def test_quorum_device_needs_the_later_packets_of_its_connection(states, status):
+    rules = f"'-P OUTPUT DROP', '-A OUTPUT -p udp -j ACCEPT', '-A OUTPUT -m state --state {states} -j ACCEPT'"
+    network = one_switch(third=f"firewall: {{iptables: [{rules}]}}")
+    traffic = "ring: {corosync: [n2, n3], transport: udpu, quorum_device: {on: n1}}"
+    assert verdict_of(network, traffic, "cluster: ring, at: 20s, device_vote: all").status is status

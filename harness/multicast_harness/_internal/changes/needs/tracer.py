@@ -174,6 +174,7 @@ class Tracer:
         self._check_firewalls(sender, receiver, forward_path, variants)
         if connection.protocol == TCP:
             self._check_firewalls(receiver, sender, return_path, [reply])
+            self._check_firewalls(sender, receiver, forward_path, [replace(request, state=State.ESTABLISHED)])
 
         worse = _unfiltered_outcome(connection, forward_path, return_path)
         if is_symmetric and self._drops_request(receiver, forward_path, request):

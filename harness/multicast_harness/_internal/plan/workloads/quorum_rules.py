@@ -120,6 +120,7 @@ def find_block(
     for ((sender, source_port), (receiver, port)), state in (
         (ends, State.NEW),
         (ends[::-1], State.ESTABLISHED),
+        (ends, State.ESTABLISHED),
     ):
         for host, direction in ((sender, Direction.OUT), (receiver, Direction.IN)):
             packet = Packet(
