@@ -1,4 +1,4 @@
-"""Read the IPv4 servers of the network storage in storage.cfg and fstab."""
+"""Read the servers of the network storage in storage.cfg and fstab."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ import posixpath
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from ipaddress import IPv4Address
 from typing import NamedTuple
 
 from .address_references import setting_files
@@ -16,13 +15,13 @@ from .service_inputs import read_text
 _PORTS = {"nfs": 2049, "nfs4": 2049, "cifs": 445, "iscsi": 3260, "pbs": 8007}
 _SECTION = re.compile(r"^(?P<kind>\w+): .*(?P<body>(?:\n[ \t#].*)*)", re.MULTILINE)
 _OPTION = re.compile(r"^[ \t]+(\S+)[ \t]*(\S*)", re.MULTILINE)
-_MOUNT = re.compile(r"\s*(?://)?(?P<server>[\d.]+):?/\S*\s+\S+\s+(?P<kind>\S+)")
+_MOUNT = re.compile(r"\s*(?://)?(?P<server>[\w.-]+):?/\S*\s+\S+\s+(?P<kind>\S+)")
 
 
 class StorageServer(NamedTuple):
-    """A server and its TCP port. ``nodes`` is empty if all nodes use it."""
+    """The name or address of a server, and its TCP port. ``nodes`` is empty if all nodes use it."""
 
-    address: IPv4Address
+    host: str
     port: int
     nodes: tuple[str, ...]
     file: str
@@ -30,7 +29,7 @@ class StorageServer(NamedTuple):
 
 
 def read_storage_servers(inputs: Inputs) -> Iterator[StorageServer]:
-    """Yield the enabled servers that are given by their addresses."""
+    """Yield the enabled servers, except for those that are given by an IPv6 address."""
     for member in setting_files(inputs):
         name = posixpath.basename(member.path or member.name)
         if name == "storage.cfg":
@@ -46,9 +45,9 @@ def _proxmox_servers(member: Member) -> Iterator[StorageServer]:
         if section["kind"] not in _PORTS or options.get("disable", "0") != "0":
             continue
         host, _, port = options.get("server", options.get("portal", "")).partition(":")
-        with suppress(ValueError):  # a host name or an IPv6 address
+        with suppress(ValueError):  # an IPv6 address
             yield StorageServer(
-                address=IPv4Address(host),
+                host=host.lower(),
                 port=int(port or options.get("port") or _PORTS[section["kind"]]),
                 nodes=tuple(filter(None, options.get("nodes", "").split(","))),
                 file=member.name,
@@ -61,6 +60,4 @@ def _mounted_servers(member: Member) -> Iterator[StorageServer]:
     for number, line in enumerate(read_text(member).split("\n"), 1):
         mount = _MOUNT.match(line)
         if mount and mount["kind"] in _PORTS:
-            with suppress(ValueError):
-                address = IPv4Address(mount["server"])
-                yield StorageServer(address, _PORTS[mount["kind"]], nodes, member.name, number)
+            yield StorageServer(mount["server"].lower(), _PORTS[mount["kind"]], nodes, member.name, number)

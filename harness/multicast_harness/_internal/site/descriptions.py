@@ -22,6 +22,7 @@ _UPSTREAM = re.compile(
     re.I,
 )
 """Matches the labels of ports that lead to a router, or towards the rest of the network."""
+_SWITCH_ROLE = re.compile(r"(?<![a-z])(?:sw|switch|leaf|tor|agg|dist)(?![a-z])", re.I)
 _DOWNSTREAM = re.compile(r"(?<![a-z])down(?:link|stream)(?![a-z])", re.I)
 BULK_TRAFFIC = re.compile(
     r"(?<![a-z0-9])(?:ceph|storage|iscsi|nfs|san|drbd|backup|migration|vms?|guests?)\d*(?![a-z0-9])", re.I
@@ -94,6 +95,11 @@ def is_upstream(description: str) -> bool:
     """Return whether a port is described as leading to a router, or towards the rest of the network."""
     # In "core downlink", the first word names the network's tier, and not the far end.
     return _UPSTREAM.search(description) is not None and _DOWNSTREAM.search(description) is None
+
+
+def may_be_upstream_switch(description: str) -> bool:
+    """Return whether a port is described as leading to a switch, and not as a downlink."""
+    return _SWITCH_ROLE.search(description) is not None and _DOWNSTREAM.search(description) is None
 
 
 def is_storage_server(description: str) -> bool:

@@ -15,6 +15,7 @@ from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.net.protocols.totem.config import TOKEN_S
 from multicast_harness._internal.plan.cluster_assumptions import short_consensus
+from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
 from multicast_harness._internal.site.cluster import ClusterConfig, Program, Transport
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, find_key
 from multicast_harness._internal.testing.trial import fencing_section
@@ -66,6 +67,8 @@ class ClusterComparison:
     worse: tuple[str, ...] = ()
     remarks: tuple[str, ...] = ()
     doubt: str = ""
+    remedy: str = ""
+    """The step that removes the doubt, if accepting it is not advised."""
     error: str = ""
     new_link_fault: str = ""
     loses_only_paths: bool = False
@@ -250,16 +253,24 @@ class ClusterCheck:
             return comparison
         network = IdealNetwork(nodes=nodes, fencing=self._fencing)
 
+        removed_links = set(link_numbers(old)) - set(link_numbers(new))
         trials = []
         for failure in tuple(self._failures(network, old, new)):
+            if failure.cut_links and removed_links.issuperset(failure.cut_links):
+                continue
             before = self._measure_failure(network, self.today, failure)
             after = self._measure_failure(network, self.planned, failure)
             trial = _FailureTrial(failure=failure, before=before, after=after)
             # With qnetd's lms algorithm, a problem at start-up is reported as a warning.
             is_warning = failure.from_start and _uses_last_man_standing(new)
             if trial.problem and not is_warning:
+                worse = (f"if {failure.title}, {trial.problem}",)
+                if removed_links and failure.cut_links == link_numbers(new):
+                    # The user may accept a single link, so the other failures must still be compared.
+                    comparison = replace(comparison, worse=worse, loses_only_paths=True)
+                    continue
                 return ClusterComparison(
-                    worse=(f"if {failure.title}, {trial.problem}",),
+                    worse=worse,
                     responsible=self.blame(partial(self._avoids_regression, network, before, failure)),
                 )
             trials.append(trial)
@@ -292,6 +303,8 @@ class ClusterCheck:
         if new.quorum.wait_for_all:
             evaluated |= {ChangeEffect.SHRINKING}
         doubt = doubts[0] if doubts else ""
+        if doubt and 0 < (new.times.token_s or 0) < OLD_TOKEN_MS / 1000 and new.token_s < old.token_s:
+            comparison = replace(comparison, remedy="keep the token timeout, which is in milliseconds")
         return replace(comparison, remarks=tuple(remarks), doubt=doubt, evaluated=evaluated)
 
     def _measure_failure(self, network: IdealNetwork, site: Deployment, failure: Failure) -> ClusterResult:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from functools import cached_property, partial
 from ipaddress import IPv6Address
 
@@ -31,7 +31,6 @@ from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
 from .cluster_needs.guests import guest_rejections
 from .cluster_needs.known_paths import with_known_paths
-from .cluster_needs.storage_servers import storage_rejections
 from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
@@ -274,6 +273,8 @@ class ChangeCheck:
         """Yield the changes that the simulation of a network fails to verify."""
         if comparison.snooping_risk:
             yield from self._report_unverified(comparison.snooping_risk, needs_input=True)
+        if self.needs is not None and comparison.fencing is not None:
+            yield from self.needs.token_doubts(comparison.transition[0].longest_s)
         if not self._simulated_lines or comparison.worse:
             return
         doubt = why_inconclusive(
@@ -295,8 +296,7 @@ class ChangeCheck:
         findings += flooding_assumptions(comparisons, self._planned.hosts)
         for stale in self._stale_versions:
             if not stale.is_refused:
-                doubt = replace(stale.finding, remedy="raise config_version")
-                findings.append(EndangeredNeed(**asdict(doubt)))
+                findings.append(EndangeredNeed.instead_of(stale.finding, "raise config_version"))
         sites = self._before, self._after
         if self.needs is None:
             return [*findings, *address_doubts(sites, self._hosts, self._vlan)]
@@ -407,7 +407,6 @@ class ChangeCheck:
         yield from lag_count_rejections(self._switches.values())
         if self.needs is not None:
             yield from guard_rejections(self.needs)
-            yield from storage_rejections(self.needs, self._before, self._after)
             yield from guest_rejections(self.needs, self._after)
 
     @cached_property

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from functools import partial
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -292,7 +292,12 @@ def _ordered_list(clause: Clause) -> tuple[str, ...]:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class EndangeredNeed(Unverified):
-    """A doubt that no review of the files can settle. ``--accept`` takes its code, but is never advised."""
+    """A doubt that no review of the files can settle. ``--accept`` still takes it, but is never advised."""
+
+    @classmethod
+    def instead_of(cls, finding: Unverified, remedy: str) -> EndangeredNeed:
+        """Return a finding whose only advised step is a remedy."""
+        return cls(**asdict(finding) | {"remedy": remedy})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

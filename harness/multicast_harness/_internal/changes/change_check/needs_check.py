@@ -36,7 +36,12 @@ class CablingQuestion(Unverified):
     @classmethod
     def of(cls, doubt: CablingDoubt, source: str) -> CablingQuestion:
         """Return the finding for a doubt. It cites ``source``, which is the name of corosync.conf."""
-        return cls(file=source, reason=doubt.reason, remedy=doubt.remedy, code=doubt.code, needs_input=True)
+        kind = _UnknownCard if doubt.leaves_known_port else cls
+        return kind(file=source, reason=doubt.reason, remedy=doubt.remedy, code=doubt.code, needs_input=True)
+
+
+class _UnknownCard(CablingQuestion, EndangeredNeed):
+    """A question about a card that replaces a working one, which only the cabling can answer."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -321,22 +326,29 @@ class NeedsCheck:
         if findings.unverified or not findings.has_interruptions or not self._may_have_old_token:
             return findings
         with_old_token = self._order_check(_with_old_token(self.old), _with_old_token(self.new), self.source)
-        doubts = [
-            replace(
-                doubt,
-                reason=f"if the nodes run corosync 3.0, whose default token timeout is 1 s, {doubt.reason}",
-                code=AssumptionCode.COROSYNC_VERSION,
-                remedy="add the output of corosync -v to OLD",
-            )
-            for doubt in with_old_token.unverified
-        ]
-        return replace(findings, unverified=tuple(doubts))
+        return replace(findings, unverified=tuple(map(_for_old_release, with_old_token.unverified)))
+
+    def token_doubts(self, outage_s: float) -> Iterator[Unverified]:
+        """Yield a finding if an outage outlasts the token timeout of corosync 3.0, which may be installed."""
+        shorter_s = _with_old_token(self.old).config.token_s
+        if self._may_have_old_token and shorter_s < min(outage_s, self._old_config.token_s):
+            reason = f"an interruption of {outage_s:.1f} s may split the cluster"
+            yield _for_old_release(Downtime(file=self.source, reason=reason, needs_input=True))
 
     @property
     def _may_have_old_token(self) -> bool:
         """Whether the token timeout is the default of an unknown release."""
         is_explicit = self._old_config.times.token_s and self._new_config.times.token_s
         return not is_explicit and not self.cablings.old_site.corosync_releases
+
+
+def _for_old_release(doubt: Unverified) -> Unverified:
+    return replace(
+        doubt,
+        reason=f"if the nodes run corosync 3.0, whose default token timeout is 1 s, {doubt.reason}",
+        code=AssumptionCode.COROSYNC_VERSION,
+        remedy="add the output of corosync -v to OLD",
+    )
 
 
 def _with_old_token(state: SiteState) -> SiteState:

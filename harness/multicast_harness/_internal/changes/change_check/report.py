@@ -407,7 +407,9 @@ class ChangeReport:
         if self.unverified and first.code is None:
             count = len(self.unverified)
             changes = "1 change was" if count == 1 else f"{count} changes were"
-            if count > 1:
+            if required := [step for step in self.next_steps if not step.accept]:
+                next_step = required[0].describe()
+            elif count > 1:
                 next_step = "review and then accept with --accept FILE:LINE for each change"
             return f"UNVERIFIED: {changes} not evaluated; {next_step}"
         if self.is_strict and isinstance(first, Assumption):

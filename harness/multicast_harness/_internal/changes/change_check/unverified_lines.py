@@ -10,7 +10,7 @@ from .acceptance import acceptance_key
 from .blame import Culprit
 from .cluster_check import ClusterComparison
 from .comparison import NetworkComparison
-from .line_diff import SettingChange, Unverified
+from .line_diff import EndangeredNeed, SettingChange, Unverified
 from .rejections import Rejection
 
 
@@ -25,7 +25,8 @@ def responsible_places(
     for comparison in comparisons:
         culprits += comparison.responsible
     for rejection in rejections:
-        culprits += rejection.responsible
+        if not rejection.is_lost_redundancy:  # Accepting it must not hide other findings for its line.
+            culprits += rejection.responsible
     if cluster is not None:
         culprits += cluster.responsible
     places = {(culprit.file, culprit.line) for culprit in culprits}
@@ -52,10 +53,10 @@ def one_per_line(unverified: Sequence[Unverified], excluded: set[tuple[str, int]
     return tuple(by_place.values())
 
 
-def _ease_of_resolution(item: Unverified) -> tuple[bool, bool]:
+def _ease_of_resolution(item: Unverified) -> tuple[bool, bool, bool]:
     """Rank a finding. Lost redundancy can be accepted as a whole, and a lab can resolve some doubts."""
     is_resolved_by_lab = not item.needs_input
-    return item.is_lost_redundancy, is_resolved_by_lab
+    return item.is_lost_redundancy, is_resolved_by_lab, not isinstance(item, EndangeredNeed)
 
 
 def unverified_settings(

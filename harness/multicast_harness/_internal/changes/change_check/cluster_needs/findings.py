@@ -10,14 +10,16 @@ from multicast_harness._internal.changes.needs.end_state.host_behaviour import r
 from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
 from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
 from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
+from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.load import Site
-from ..line_diff import SettingChange, Unverified
+from ..line_diff import FaultyLine, SettingChange, Unverified
 from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
 from .deliberate_moves import DeliberateMoves, Finding
 from .dependencies import LineDependencies
 from .migration import revise_migration
 from .quorum_device import new_server_lines
+from .storage_servers import storage_findings
 from .switch_guards import sufficient_limit_lines
 
 
@@ -41,6 +43,7 @@ def revise_with_needs(
     evaluated = new_server_lines(needs, cluster_changes) | _files_of_leaving_nodes(needs, sites[0])
     revised = [finding for finding in revised if _place(finding) not in evaluated]
     revised += list(needs.uncertain_needs(revised))
+    revised += storage_findings(needs, *sites)
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()
     revised += limit_assumptions(needs.before, needs.after, needs.source)
@@ -53,10 +56,24 @@ def revise_with_needs(
         old_site, _ = sites
         # No step of a rehearsal installs datacenter.cfg, so the file remains a doubt there.
         revised = list(revise_migration(revised, needs, sites))
+        revised += _outdated_copies(needs, *sites)
         revised += needs.precautions()
         revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
     return revised
+
+
+def _outdated_copies(needs: NeedsCheck, old_site: Site, new_site: Site) -> Iterator[FaultyLine]:
+    """Yield the members whose corosync.conf falls behind that of another member."""
+    if any(cluster_differences(old_site.files)):
+        return
+    copies = [file for file in new_site.files if file.member.host in needs.new.running]
+    versions = {file.member: file.cluster.version or 0 for file in copies if file.cluster}
+    latest = max(versions.values(), default=0)
+    for member, version in versions.items():
+        if 0 < version < latest:
+            reason = f"{member.host} has config_version {version} instead of {latest}, so it cannot rejoin"
+            yield FaultyLine(file=member.name, reason=f"{reason}; give all nodes the same file")
 
 
 def _files_of_leaving_nodes(needs: NeedsCheck, old_site: Site) -> set[tuple[str, int]]:

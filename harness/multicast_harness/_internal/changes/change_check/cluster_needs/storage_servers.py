@@ -4,53 +4,163 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from ipaddress import IPv4Address
 
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.packets import first_packet
-from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.packets import denies_packet, first_packet, reply_to
+from multicast_harness._internal.changes.needs.state import SiteState, parse_address
+from multicast_harness._internal.changes.needs.switching import ActivePort, outer_tag
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import NextHop
 from multicast_harness._internal.ingest.storage_files import StorageServer, read_storage_servers
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.devices import AclEntry
+from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
+from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
-from ..rejections import Rejection
+from .switch_guards import routed_filters
+
+_REMOTE_SERVER = IPv4Address("203.0.113.1")
+_Filters = set[tuple[tuple[AclEntry, ...], bool]]
+"""The access lists on a path, and whether each applies to the requests rather than the replies."""
 
 
-def storage_rejections(needs: NeedsCheck, old_site: Site, new_site: Site) -> Iterator[Rejection]:
-    """Yield one fault for each server of both versions that a node certainly loses."""
-    unreported = {server.address for server in read_storage_servers(old_site.inputs)}
+def storage_findings(needs: NeedsCheck, old_site: Site, new_site: Site) -> Iterator[Unverified]:
+    """Yield the most serious finding for each server of both versions that a node loses, or may lose."""
+    existing = {server.host for server in read_storage_servers(old_site.inputs)}
     nodes = [host.name for host in configured_nodes(needs.old) if host.name in needs.new.running]
+    findings: dict[str, Unverified] = {}
     for server in read_storage_servers(new_site.inputs):
         for node in nodes:
             is_client = not server.nodes or match_device_name(node, server.nodes)
-            if is_client and server.address in unreported and (problem := _problem(needs, node, server)):
-                unreported.remove(server.address)
-                reason = f"{node} loses the storage server {server.address}, because {problem}"
-                yield Rejection.at("Storage", reason, server.file, server.line)
+            is_open = server.host in existing and not isinstance(findings.get(server.host), FaultyLine)
+            if is_client and is_open and (finding := _evaluate(needs, node, server)):
+                findings[server.host] = finding
+    yield from findings.values()
 
 
-def _problem(needs: NeedsCheck, node: str, server: StorageServer) -> str:
+def _evaluate(needs: NeedsCheck, node: str, server: StorageServer) -> Unverified | None:
+    reason = f"{node} may lose the storage server {server.host}"
+    doubt = EndangeredNeed(file=server.file, line=server.line, reason=reason, needs_input=True)
+    address = parse_address(needs.new.hosts[node].names.get(server.host, server.host))
+    if address is None:
+        if not _may_lose_any_server(needs, node, server.port):
+            return None
+        remedy = f"add {server.host} to the nodes' /etc/hosts in OLD and NEW"
+        return replace(doubt, code=AssumptionCode.NAME_RESOLUTION, remedy=remedy)
+    connection = Connection(sender=node, receiver="", destination=address, port=server.port)
+    before, after = _denials(needs.before, connection), _denials(needs.after, connection)
+    problem = _problem(needs, connection)
+    if after and all(after) and not all(before):
+        problem = f"an access list denies connections to TCP port {server.port}"
+    if problem:
+        reason = f"{node} loses the storage server {server.host}, because {problem}"
+        return FaultyLine(file=server.file, line=server.line, reason=reason)
+    if sum(after) > sum(before):
+        return replace(doubt, remedy='permit it in the access lists, or describe only its port as "storage"')
+    return None
+
+
+def _may_lose_any_server(needs: NeedsCheck, node: str, port: int) -> bool:
+    """Try a remote server, and one at each end of the node's subnets. Any new access list may deny it."""
+    samples: list[Address] = [_REMOTE_SERVER]
+    for own in needs.old.hosts[node].addresses:
+        samples += [own.value.network[0], own.value.network[-1]]
+    for address in samples:
+        connection = Connection(sender=node, receiver="", destination=address, port=port)
+        known = list(_filters_by_path(needs.before, connection))
+        has_new_list = any(path and path not in known for path in _filters_by_path(needs.after, connection))
+        if has_new_list or _problem(needs, connection):
+            return True
+    return False
+
+
+def _problem(needs: NeedsCheck, connection: Connection) -> str:
+    node, address = connection.sender, connection.destination
     old_host, new_host = needs.old.hosts[node], needs.new.hosts[node]
-    before, after = old_host.next_hop(server.address), new_host.next_hop(server.address)
-    if before is None or old_host.find(server.address) or new_host.has_unknown_address:
+    before, after = old_host.next_hop(address), new_host.next_hop(address)
+    if before is None or old_host.find(address) or new_host.has_unknown_address:
         return ""
-    if new_host.find(server.address):
+    if new_host.find(address):
         return "it has the same address"
     if after is None:
         return "it has no route to that address"
-    if _is_filtered(needs.new, node, after, server) and not _is_filtered(needs.old, node, before, server):
-        return f"its firewall drops connections to TCP port {server.port}"
-    return _link_problem(needs, node, before, after) if before.address == server.address else ""
+    if _is_filtered(needs.new, connection, after) and not _is_filtered(needs.old, connection, before):
+        return f"its firewall drops connections to TCP port {connection.port}"
+    return _link_problem(needs, node, before, after) if before.address == address else ""
 
 
-def _is_filtered(state: SiteState, node: str, hop: NextHop, server: StorageServer) -> bool:
-    firewall = state.firewall(node)
-    connection = Connection(sender=node, receiver="", destination=server.address, port=server.port)
+def _is_filtered(state: SiteState, connection: Connection, hop: NextHop) -> bool:
+    firewall = state.firewall(connection.sender)
     packet = replace(first_packet(connection, hop.source), interface=hop.interface)
     return firewall is not None and firewall.decide(Direction.OUT, packet).passes is False
+
+
+def _denials(assessment: Assessment, connection: Connection) -> list[bool]:
+    """Return for each possible path to a server whether an access list denies a connection."""
+    hop = assessment.state.hosts[connection.sender].next_hop(connection.destination)
+    if hop is None:
+        return []
+    request = first_packet(connection, hop.source)
+    packets = {True: request, False: reply_to(request)}
+    denials = []
+    for filters in _filters_by_path(assessment, connection):
+        is_denied = any(denies_packet(entries, packets[is_request]) for entries, is_request in filters)
+        denials.append(is_denied)
+    return denials
+
+
+def _filters_by_path(assessment: Assessment, connection: Connection) -> Iterator[_Filters]:
+    """Yield the access lists on each possible path from a node to a server, or to its gateway."""
+    state, host = assessment.state, assessment.state.hosts[connection.sender]
+    hop = host.next_hop(connection.destination)
+    if hop is None or host.find(connection.destination):
+        return
+    is_routed = hop.address != connection.destination
+    vlans = {segment.vlan for segment in assessment.tracer.entrance(host, hop.interface).segments}
+    at_gateway: _Filters = set()
+    for _, vlan, _, vlan_filter in routed_filters(assessment, host):
+        if is_routed and vlan in vlans:
+            at_gateway.add((vlan_filter.entries, vlan_filter.routed == "in"))
+    for ports in _paths(state, host.name, hop, is_routed=is_routed):
+        filters = set(at_gateway)
+        for position, port in enumerate(ports):
+            is_ingress = position % 2 == 0
+            for acl, is_request in ((port.acl_in, is_ingress), (port.acl_out, not is_ingress)):
+                if acl is not None:
+                    filters.add((tuple(acl.entries), is_request))
+        yield filters
+
+
+def _paths(state: SiteState, node: str, hop: NextHop, *, is_routed: bool) -> Iterator[list[ActivePort]]:
+    """Yield the ports from a node to each place at which its next hop may be."""
+    edges, owner = EdgePorts(state), state.owner_of(hop.address)
+    for port, start in _host_ports(state, node, hop.interface):
+        ends: list[tuple[ActivePort, Segment | None]] = []
+        if owner and (own := state.hosts[owner].find(hop.address)):
+            ends += _host_ports(state, owner, own.interface)
+        elif hop.address not in state.switching.address_owners:
+            reached = edges.reached_from([start])
+            described = edges.upstream(reached) if is_routed else edges.to_storage(reached)
+            ends += [(far, far.segment(tag)) for far, tag in described or reached]
+        if not ends:
+            yield [port]
+        for far, end in ends:
+            if end is not None and (links := state.switching.path(start, end)) is not None:
+                yield [port, *links, far]
+
+
+def _host_ports(state: SiteState, host: str, interface: str) -> Iterator[tuple[ActivePort, Segment]]:
+    for path in state.hosts[host].exits.get(interface, ()):
+        for _, port in state.switching.carriers(host, path.uplink):
+            if segment := port.segment(outer_tag(path)):
+                yield port, segment
 
 
 def _link_problem(needs: NeedsCheck, node: str, before: NextHop, after: NextHop) -> str:

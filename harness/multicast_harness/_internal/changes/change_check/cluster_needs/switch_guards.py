@@ -151,13 +151,13 @@ def _static_senders(state: SiteState, switch: Switch) -> Iterator[tuple[str, str
                     yield host.name, cable.port, vlan
 
 
-def _routed_filters(assessment: Assessment, host: Host) -> Iterator[tuple[Switch, int, int, VlanFilter]]:
+def routed_filters(assessment: Assessment, host: Host) -> Iterator[tuple[Switch, int, int, VlanFilter]]:
     """Yield the switch, the VLAN, the line and the list of each filter on a gateway of a host."""
     state = assessment.state
     for route in host.routes:
         if route.gateway is None:
             continue
-        for name in state.switching.address_owners.get(route.gateway, ()):
+        for name in sorted(state.switches.keys() & state.switching.address_owners.get(route.gateway, ())):
             switch = state.switches[name]
             for number, vlan_filter in switch.device.vlan_filters.items():
                 subjects = switch.configuration.ledger.subjects(Line(number=number, text=""))
@@ -170,7 +170,7 @@ def _unrouted_nodes(assessment: Assessment) -> Iterator[_Fault]:
     """Yield the nodes whose gateway denies all their packets."""
     for host in configured_nodes(assessment.state):
         addresses = [int(own.value.ip) for own in host.addresses if own.value.version == 4]
-        for switch, vlan, line, vlan_filter in _routed_filters(assessment, host):
+        for switch, vlan, line, vlan_filter in routed_filters(assessment, host):
             field = Field.SOURCE if vlan_filter.routed == "in" else Field.DESTINATION
             if addresses and all(denies(vlan_filter.entries, {field: (ip, ip)}) for ip in addresses):
                 reason = f"the access list of VLAN {vlan} on {switch.name} routes no packet of {host.name}"
@@ -181,7 +181,7 @@ def _denied_needs(assessment: Assessment) -> Iterator[_Fault]:
     """Yield the routed needs, such as a remote quorum device, whose packets a gateway denies."""
     filters: list[tuple[Switch, int, int, VlanFilter]] = []
     for host in configured_nodes(assessment.state):
-        filters += _routed_filters(assessment, host)
+        filters += routed_filters(assessment, host)
     if not filters:
         return
     for need, connection, route in traced_routes(assessment.state):

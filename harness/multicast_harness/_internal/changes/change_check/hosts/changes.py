@@ -35,7 +35,7 @@ from ..cluster_check import ClusterComparison
 from ..host_ports import HostPorts
 from ..inputs.snapshot_files import UNNAMED_HOST
 from ..inventory import Inventory
-from ..line_diff import FaultyLine, SettingChange, Unverified
+from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
 from ..losses import ConnectivityLoss, MovedGateway
 from ..pairing import DevicePair
 from ..site import switch_pairs
@@ -49,6 +49,7 @@ from .name_resolution import name_findings
 from .proxmox_firewall import proxmox_firewall_findings
 from .proxmox_inputs import Finding, proxmox_files
 from .proxmox_sdn import sdn_findings, vnet_vlans
+from .setting_effects import REMEDIES
 from .state import HostComparison
 from .validation import changed_tool_doubts, new_invalid_options
 
@@ -363,8 +364,10 @@ class _HostChange:
     def _unverified_culprits(self, difference: HostDifference, site: Surroundings) -> Iterator[Unverified]:
         """Report the lines that cause a difference, or the whole file if no line can be singled out."""
         whole_file = Culprit(file=str(self._new.path), line=0, change="")
-        # The files of a node are complete, so no other file raises the MTU of the parent.
-        kind = FaultyLine if difference.subject == VLAN_MTU and site.has_cluster else Unverified
+        remedy = REMEDIES.get(difference.subject, "") if site.has_cluster else ""
+        kind: type[Unverified] = EndangeredNeed if remedy else Unverified
+        if difference.subject == VLAN_MTU and site.has_cluster:
+            kind = FaultyLine  # The files of a node are complete, so no other file raises the parent's MTU.
         for culprit in self._culprits(difference, site) or [whole_file]:
             yield kind(
                 file=culprit.file,
@@ -374,6 +377,7 @@ class _HostChange:
                 reason=difference.reason,
                 is_lost_redundancy=difference.severity is Severity.LOST_REDUNDANCY,
                 needs_input=difference.needs_input,
+                remedy=remedy,
             )
 
     def _culprits(self, difference: HostDifference, site: Surroundings) -> tuple[Culprit, ...]:

@@ -24,7 +24,7 @@ from multicast_harness._internal.site.corosync_keys import (
     split_key,
 )
 from ..cluster_check import ClusterComparison, change_effect
-from ..line_diff import SettingChange, Unverified
+from ..line_diff import EndangeredNeed, SettingChange, Unverified
 
 _SNOOPING = re.compile(r"(?:mc|multicast[-_ .]?|mcast[-_])(?:vlan[-_])?(?:snoop|querier)", re.IGNORECASE)
 _DEFAULT_TOKEN_MS = {"corosync": 3000, "cman": 10_000}
@@ -161,12 +161,16 @@ def _evaluate_simulated_lines(
 ) -> tuple[list[Unverified | Assumption], list[SettingChange]]:
     """Return the findings for the lines that the simulation of corosync covers, and the other lines."""
     findings: list[Unverified | Assumption] = []
-    link_lines = [] if cluster.error else _lines_of_new_links(old, new, changes)
+    link_lines = [] if cluster.error else _lines_of_extra_links(old, new, changes, "added")
     for change in link_lines:
         if cluster.new_link_fault:
             findings.append(change.unverified(cluster.new_link_fault))
         else:
             findings.append(change.unverified("a new corosync link only adds a path").out_of_scope())
+    for change in _lines_of_extra_links(new, old, changes, "removed"):
+        findings.append(replace(change.unverified("a corosync link is removed"), is_lost_redundancy=True))
+        if not cluster.doubt:
+            link_lines.append(change)
 
     remaining = []
     for change in changes:
@@ -174,6 +178,8 @@ def _evaluate_simulated_lines(
             continue
         if old.device.cluster is None or not cluster.covers(change):
             remaining.append(change)
+        elif cluster.remedy:
+            findings.append(EndangeredNeed.instead_of(change.unverified(cluster.doubt), cluster.remedy))
         elif cluster.doubt:
             findings.append(change.unverified(cluster.doubt))
     return findings, remaining
@@ -211,11 +217,11 @@ def _line_number(file: Configuration, text: str) -> int:
     return 0
 
 
-def _lines_of_new_links(
-    old: Configuration, new: Configuration, changes: Sequence[SettingChange]
+def _lines_of_extra_links(
+    base: Configuration, extended: Configuration, changes: Sequence[SettingChange], kind: str
 ) -> list[SettingChange]:
-    """Return the added lines that give every node of a kronosnet cluster an additional link."""
-    before, after = old.device.cluster, new.device.cluster
+    """Return the changes of one kind that give every node a kronosnet link which only ``extended`` has."""
+    before, after = base.device.cluster, extended.device.cluster
     if before is None or after is None or not after.nodes:
         return []
     if before.transport is not Transport.KNET or after.transport is not Transport.KNET:
@@ -227,13 +233,13 @@ def _lines_of_new_links(
         address_keys.add(("nodelist.node", f"ring{number}_addr"))
         sections.add(("totem.interface", HEADER, str(number)))
         sections.add(("totem.interface", "linknumber", str(number)))
-    added = []
+    lines = []
     for change in changes:
         clause = change.setting.clause
         describes_new_link = clause_key(clause) in address_keys or clause.context in sections
-        if change.kind == "added" and describes_new_link:
-            added.append(change)
-    return added
+        if change.kind == kind and describes_new_link:
+            lines.append(change)
+    return lines
 
 
 def _new_link_numbers(old: ClusterConfig, new: ClusterConfig) -> set[int]:

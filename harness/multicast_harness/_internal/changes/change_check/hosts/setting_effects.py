@@ -74,6 +74,12 @@ EFFECTS: Mapping[str, SettingEffect] = {
     "filters_vlans": SettingEffect("guests may use VLAN tags that the bridge no longer handles"),
 }
 """The effect of each setting that the trace does not decide. A setting that is missing here is unverified."""
+REMEDIES = {
+    "miimon": f"set miimon to a value from 1 to {BRIEF_DELAY_MS}",
+    "min_links": "keep the previous minimum number of links",
+    "master": "make the interface a port of only one bond or bridge",
+}
+"""The steps for the settings that can take a node's uplink down, whose acceptance is not advised."""
 
 
 def fail_back_members(device: Device, bond: Port) -> set[str]:

@@ -17,7 +17,7 @@ from multicast_harness._internal.site.devices import Device, Port, RoutedInterfa
 from multicast_harness._internal.site.port_flags import PORT_FLAGS
 from multicast_harness._internal.site.port_index import member_vlans
 from ..inventory import Usage, names_any
-from ..line_diff import CLUSTER_ONLY, SettingChange
+from ..line_diff import CLUSTER_ONLY, EndangeredNeed, SettingChange
 from ..losses import ConnectivityLoss
 from .access_lists import stricter_lists
 from .change import SwitchChange
@@ -130,7 +130,8 @@ def _unused_port(switch: SwitchChange, before: Port | None, after: Port) -> Iter
         yield from switch.unverified(_lines(switch, before, after, "members", "mode", "state"), reason)
     elif lag is not None and (keys := _differing_from_lag(switch, name)):
         reason = f"the settings of {name} do not match its LAG, so the switch may suspend the new member"
-        yield from switch.unverified(_lines(switch, before, after, *keys), reason)
+        for finding in switch.unverified(_lines(switch, before, after, *keys), reason):
+            yield EndangeredNeed.instead_of(finding, "give the member the settings of its LAG")
     elif not after.lag:
         yield from _loop(switch, before=None, after=after)
 
@@ -333,10 +334,24 @@ def _igmp_filter(switch: SwitchChange, before: Port, after: Port, *, has_workloa
         yield from switch.unverified(changes, reason + _vlan_hint(switch, before))
 
 
+def _has_multicast_flows(device: Device) -> bool:
+    """Return whether a device has static groups, routes multicast, or floods a VXLAN to a group."""
+    runs_pim = any(interface.pim for interface in device.routed.values())
+    has_tunnel_group = any(tunnel.group for tunnel in device.tunnels.values())
+    return runs_pim or has_tunnel_group or bool(device.static_groups or device.mld.static_groups)
+
+
 def has_generous_limit(switch: SwitchChange, port: Port) -> bool:
     """Return whether the multicast storm control of a port leaves ample room at a unicast cluster's site."""
     limit = port.storm_control
     if limit is None or switch.inventory.cluster_uses_multicast:
+        return False
+    bundle = [other for other in switch.new.ports.values() if other.lag == (port.lag or port.name)]
+    for member in (port, switch.new_lag_or_port(port), *bundle):
+        if member.settings.get("multicast_limit_action", "trap") != "trap":
+            return False
+    files = (switch.pair.new, *switch.inventory.switches.values(), *switch.inventory.hosts)
+    if any(_has_multicast_flows(file.device) for file in files):
         return False
     return limit.level >= _GENEROUS_LIMITS[limit.unit]
 

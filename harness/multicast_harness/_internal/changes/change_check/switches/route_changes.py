@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection
 from dataclasses import asdict
 from ipaddress import IPv4Network
 
-from ..line_diff import FaultyLine, SettingChange
+from ..line_diff import EndangeredNeed, FaultyLine, SettingChange
 from ..losses import ConnectivityLoss
 from .change import SwitchChange
 from .loss_findings import Finding
@@ -53,7 +53,7 @@ class RouteChanges:
         finding = self._unconnected_route(change, destination)
         if isinstance(finding, ConnectivityLoss):
             return FaultyLine(**asdict(change.unverified(finding.reason)))
-        return finding
+        return EndangeredNeed.instead_of(change.unverified(finding.reason), "use a connected next hop")
 
     def _is_second_default(self, change: SettingChange, destination: Destination) -> bool:
         """Return whether the default route keeps its next hops, and gains another that is not a backup."""

@@ -16,7 +16,7 @@ from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Inter
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.site.port_index import switched_vlan
 from ..inventory import monitors_mlag_peer
-from ..line_diff import FaultyLine, Unverified
+from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..losses import ConnectivityLoss
 from .access_lists import stricter_lists
 from .change import SwitchChange
@@ -88,7 +88,8 @@ def _conflicts(switch: SwitchChange, other_addresses: Collection[str]) -> Iterat
             changes = switch.lines_about(after.subject)
         if overlaps or is_duplicate:
             reason = f"the address of {after.name} conflicts with an address or subnet in use"
-            yield from switch.unverified(changes, reason)
+            for finding in switch.unverified(changes, reason):
+                yield EndangeredNeed.instead_of(finding, "choose an unused address and subnet")
         elif diverted_route is not None:
             reason = f"the subnet of {after.name} takes traffic from the route to {diverted_route}"
             yield from switch.unverified(changes, reason)

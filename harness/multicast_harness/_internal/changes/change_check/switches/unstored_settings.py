@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Collection, Iterator
 from functools import cached_property
 from ipaddress import IPv4Network
+from itertools import chain
 
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.classify import (
@@ -26,7 +27,7 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
 from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
 from multicast_harness._internal.ingest.configs.switches.junos_lags import device_count, read_lag_count
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
-from ..line_diff import SettingChange
+from ..line_diff import EndangeredNeed, SettingChange
 from .change import SwitchChange
 from .idle_subjects import disabled_subjects, idle_subjects
 from .loss_findings import Finding
@@ -78,6 +79,9 @@ class UnstoredSettings:
         """Evaluate one statement. The special cases take precedence over the table of effects."""
         if self._is_harmless(change):
             return change.unverified(_NO_PATH_REMOVED).out_of_scope()
+        if self._breaks_other_feature(change):
+            doubt = change.unverified("another setting of the switch stops working after this change")
+            return EndangeredNeed.instead_of(doubt, "revert this line, or replace the dependent setting")
         side_effect = self._side_effect(change)
         if side_effect:
             return change.unverified(side_effect)
@@ -132,8 +136,6 @@ class UnstoredSettings:
 
     def _side_effect(self, change: SettingChange) -> str:
         """Return how a statement can harm another setting or device, or an empty string."""
-        if self._breaks_other_feature(change):
-            return "another setting of the switch stops working after this change"
         if change.kind == "added" and self._takes_address(change):
             return "another device has this address"
         if change.kind == "removed" and not self._nat_lists.isdisjoint(defined_names(change.setting.clause)):
@@ -160,6 +162,9 @@ class UnstoredSettings:
             return change.unverified()
         if self._may_remove_path(change, rule):
             reason = change.setting.note or rule.reason
+            if rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change):
+                remedy = "guard only access ports, and trunks whose description names a node"
+                return EndangeredNeed.instead_of(change.unverified(reason), remedy)
             return change.unverified(reason)
         adds_guard = rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change)
         assumption = _NO_BPDUS if adds_guard else _NO_PATH_REMOVED
@@ -343,7 +348,8 @@ class UnstoredSettings:
 
     def _breaks_other_feature(self, change: SettingChange) -> bool:
         """Return whether a change stops a statement of the new configuration from working."""
-        remaining = (clause for clause, _ in statements(self._switch.pair.new))
+        ledger = self._switch.pair.new.ledger
+        remaining = chain.from_iterable(map(ledger.clauses, ledger.lines))
         return breaks_any(change.setting.clause, remaining, is_turned_on=_is_turned_on(change))
 
     def _remains(self, change: SettingChange, rule: Rule) -> bool:

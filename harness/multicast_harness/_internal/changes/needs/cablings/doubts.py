@@ -54,6 +54,8 @@ class CablingDoubt:
     code: AssumptionCode = AssumptionCode.NODE_PLACEMENT
     table: tuple[str, ...] = ()
     harmless: Alternative | None = None
+    leaves_known_port: bool = False
+    """Whether a node gives up a known port for a card that may not exist, as after a typing error."""
 
     def table_lines(self) -> list[str]:
         """Return the guessed cabling with a title, or nothing."""
@@ -196,7 +198,9 @@ class _DoubtSearch:
                 if card in self._unknown_cards and (demand := self._demand(at_card, state)):
                     subject = f"the unknown switch port of {card.name} of {card.host}"
                     question = f"{at_card.need} needs {demand}: does {subject} allow that?"
-                    return self._doubt(question, self._step_for(card, state))
+                    doubt = self._doubt(question, self._step_for(card, state))
+                    left = self._abandoned_cards(card.host, state)
+                    return replace(doubt, leaves_known_port=bool(left - self._unknown_cards))
             for at_port in crossings.ports:
                 is_untested = not at_port.aspects.isdisjoint(
                     {TrafficAspect.PORT, TrafficAspect.VLAN, TrafficAspect.SIZE}
@@ -222,7 +226,7 @@ class _DoubtSearch:
         hop, aspects = crossing.hop, crossing.aspects
         host = state.hosts[hop.card.host]
         is_new_card = TrafficAspect.PORT in aspects
-        if is_new_card and not hop.is_standby and self._leaves_a_card(hop.card.host, state):
+        if is_new_card and not hop.is_standby and self._abandoned_cards(hop.card.host, state):
             return "a failover"
         if is_new_card and state.cables[hop.card].switch != STAND_IN:
             return "a port that it does not use today"
@@ -240,9 +244,11 @@ class _DoubtSearch:
             return "multicast"
         return ""
 
-    def _leaves_a_card(self, host: str, state: SiteState) -> bool:
-        """Return whether a card that is active in OLD is no longer active."""
-        return host in self._old.hosts and not _active_cards(self._old, host) <= _active_cards(state, host)
+    def _abandoned_cards(self, host: str, state: SiteState) -> set[Card]:
+        """Return the cards of a host that are active in OLD, but no longer in a state."""
+        if host not in self._old.hosts:
+            return set()
+        return {card for card, _ in _active_cards(self._old, host) - _active_cards(state, host)}
 
     def _step_for(self, card: Card, state: SiteState) -> str:
         if not state.switches or card in self._cablings.missing_switches:

@@ -10,6 +10,7 @@ from multicast_harness._internal.site.descriptions import (
     SPARE,
     is_storage_server,
     is_upstream,
+    may_be_upstream_switch,
     may_describe_other_device,
 )
 from multicast_harness._internal.site.link_rules import Segment
@@ -55,6 +56,10 @@ class EdgePorts:
     def upstream(self, edges: Sequence[EdgePort]) -> list[EdgePort]:
         """Select the ports that this state describes as leading to a router or to the rest of the network."""
         return [edge for edge in edges if self._is_upstream(edge.port)]
+
+    def may_be_uplink(self, edge: EdgePort) -> bool:
+        """Return whether a trunk is described as leading to a switch that may be nearer to the router."""
+        return edge.tag is not None and any(map(may_be_upstream_switch, self._descriptions(edge.port)))
 
     def to_storage(self, edges: Sequence[EdgePort]) -> list[EdgePort]:
         """Select the ports that this state describes as leading to a storage server."""

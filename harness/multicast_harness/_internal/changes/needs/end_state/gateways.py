@@ -27,6 +27,7 @@ from .subnets import configured_hosts, configured_nodes, is_internal
 
 _DEFAULT_ROUTE = IPv4Network("0.0.0.0/0")
 _DESCRIBE_PORT = 'add "gateway" to the description of the port that leads to the gateway, in OLD and NEW'
+_DESCRIBE_TRUNK = 'keep the VLAN, or describe the trunk as "downlink" in OLD if the gateway is not behind it'
 
 
 class PacketSize(NamedTuple):
@@ -261,6 +262,11 @@ class Gateways:
         candidates = described or edges
         unreachable = [edge for edge in edges if domain.isdisjoint(edge.segments(state))]
         lost = [edge for edge in candidates if edge in unreachable]
+        trunks = list(filter(self._old_edges.may_be_uplink, unreachable))
+        if not lost and trunks and all(edge.tag is None for edge in described):
+            # An access port may lead to a server with such a name, or to a router's management port.
+            problem = f"does not reach the switch behind {trunks[0].port.title}, where the gateway may be"
+            return ConnectionOutcome(Health.UNKNOWN, problem, remedy=_DESCRIBE_TRUNK)
         if not lost:
             # Only the descriptions show that the gateway is not behind any other lost port.
             return ConnectionOutcome(is_guess=bool(unreachable))

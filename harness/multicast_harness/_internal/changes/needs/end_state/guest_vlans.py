@@ -91,6 +91,7 @@ class GuestVlans:
     def __init__(self, old: SiteState, new: SiteState) -> None:
         vlans = (_mentioned_vlans(old) | _mentioned_vlans(new)) - new.setting.vlans - {DEFAULT_VLAN}
         self._old, self._new = GuestPaths(old, vlans), GuestPaths(new, vlans)
+        self._vlans = vlans
         self._changed = [vlan for vlan in sorted(vlans) if self._old.by_node(vlan) != self._new.by_node(vlan)]
 
     def outcomes(self) -> Iterator[tuple[int, ConnectionOutcome]]:
@@ -105,6 +106,20 @@ class GuestVlans:
                 yield vlan, self._new_vlan_outcome(vlan, after)
             else:
                 yield vlan, ConnectionOutcome()
+
+    def unknown_port_outcomes(self) -> Iterator[tuple[str, ConnectionOutcome]]:
+        """Yield each node whose guests would send a new VLAN to an unknown port."""
+        old, new = self._old.state, self._new.state
+        on_ports = _port_vlans(new) - _port_vlans(old)
+        remedy = f"add the switch with a description of the node's port, or add --ignore-need {GUEST_VLANS}"
+        for host in configured_nodes(new):
+            old_host = old.hosts.get(host.name, host)
+            listed = {vlan for vlan in _listed_vlans(host) if not _tagged_attachments(old_host, vlan)}
+            for vlan in sorted((listed | on_ports) & self._vlans):
+                if self._new.reach(host.name, _tagged_attachments(host, vlan)) is None:
+                    reason = f"the unknown switch port of {host.name} may lack the new VLAN {vlan}"
+                    yield host.name, ConnectionOutcome(Health.UNKNOWN, reason, remedy=remedy)
+                    break
 
     def new_bridge_outcomes(self) -> Iterator[tuple[str, ConnectionOutcome]]:
         """Yield each new bridge without VLAN filtering that several nodes have, and whether they agree."""
@@ -221,6 +236,12 @@ def _mentioned_vlans(state: SiteState) -> set[int]:
         vlans.update(switch.device.vlans)
     for host in configured_nodes(state):
         vlans |= _listed_vlans(host)
+    return vlans | _port_vlans(state)
+
+
+def _port_vlans(state: SiteState) -> set[int]:
+    """Return the VLANs in the short lists of the known and guessed ports of the hosts."""
+    vlans: set[int] = set()
     for cable in state.cables.values():
         if cable.port and cable.switch in state.switches:
             carried = carried_vlans(state.switches[cable.switch].group(cable.port))

@@ -71,6 +71,8 @@ def end_state_needs(old: Assessment, new: Assessment) -> tuple[dict[str, NeedRes
     networks = GuestVlans(old.state, new.state)
     for network, outcome in (*networks.outcomes(), *networks.new_bridge_outcomes()):
         guests.outcomes[GUEST_VLANS, str(network)] = outcome
+    for node, outcome in networks.unknown_port_outcomes():
+        guests.outcomes[node, GUEST_VLANS] = outcome
     if guests.outcomes:
         before[GUEST_VLANS] = _Requirements(guests.title).result(GUEST_VLANS, {})
         after[GUEST_VLANS] = guests.result(GUEST_VLANS, before)

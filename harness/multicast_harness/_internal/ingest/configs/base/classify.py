@@ -51,6 +51,8 @@ _LOGIN_FILTER = re.compile(
 _DEPENDENCIES = (
     (re.compile(r"(?:ip )?dhcp(?:v4)?[ -]snooping"), False, SOURCE_VALIDATION.pattern),
     (re.compile(r"ip routing$"), True, re.compile(r"ip default-gateway")),
+    (re.compile(r"ip routing$"), False, re.compile(r"ip route |router (?:ospf|bgp|eigrp)|standby |vrrp ")),
+    (re.compile(r"feature lacp$"), False, re.compile(r"channel-group \d+ .*mode (?:active|passive)")),
 )
 """A statement, whether it is turned on or off, and the statements that stop working as a result."""
 _SEVERITY = list(Impact)
