@@ -12,8 +12,8 @@ from multicast_harness._internal.ingest.configs.base.line_rules import Effect, S
 from multicast_harness._internal.ingest.configs.base.line_scope import LineScope, line_scope
 from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.configs.linux import option_effects
-from multicast_harness._internal.ingest.configs.linux.commands import is_strict_arp_hook, parse_firewall_hook
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_groups import PARTIAL_WILDCARD
 from multicast_harness._internal.ingest.draft.hosts.settings import filtering_settings
@@ -30,7 +30,11 @@ from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.devices import VlanFilter
+from multicast_harness._internal.site.scripts.kernel_commands import (
+    KernelCommand,
+)
 from .evidence import has_settled_hooks
+from .hooks.effects import hook_effects, keeps_paths
 from .state import SiteState
 
 _SELECTORS = {
@@ -76,7 +80,9 @@ class IgnoredLines:
             for name, host in state.hosts.items():
                 if host.configuration is not None:
                     has_zones = _has_firewalld_files(state, name)
-                    lines = list(_host_lines(host.configuration, has_zones=has_zones))
+                    effects = hook_effects(versions[0].hosts.get(name, host), old)
+                    inert = {command for command, subjects in effects.items() if not subjects}
+                    lines = list(_host_lines(host.configuration, inert, has_zones=has_zones))
                     if lines and has_settled_hooks(name, old):
                         lines = [_limited_to_stanza(line, host.configuration) for line in lines]
                     self._by_file.setdefault(id(host.configuration), lines)
@@ -153,23 +159,31 @@ def _routed_filters(configuration: Configuration, listed: Sequence[Assumption]) 
             )
 
 
-def _host_lines(configuration: Configuration, *, has_zones: bool) -> Iterator[IgnoredLine]:
-    """Yield the ignored lines of a host. ``has_zones`` is true if its firewalld zones are in the input."""
+def _host_lines(
+    configuration: Configuration, inert: set[KernelCommand], *, has_zones: bool
+) -> Iterator[IgnoredLine]:
+    """Yield the ignored lines of a host. ``has_zones`` is true if its firewalld zones are in the input.
+
+    ``inert`` holds the calls of the scripts that change no network state.
+    """
+    hooks = hooks_by_line(configuration)
     for line, assumption in unparsed_lines(configuration.ledger):
+        command = hooks[line.number].only_command if line.number in hooks else None
         subject = assumption.parameter("subject")
         if subject == "stock-include" or (subject == "zone" and has_zones):
             continue
         if line.number in configuration.device.rejected:
             continue  # The route lookup evaluates this line.
-        if is_strict_arp_hook(line.text):
-            continue  # A traced path always ends at the interface that has the address.
+        commands = hooks[line.number].commands if line.number in hooks else ()
+        if keeps_paths(command) or (commands and inert.issuperset(commands)):
+            continue
         rules = [option_effects.rule_for(clause.text) for clause in configuration.ledger.clauses(line)]
         if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
             continue  # Such a setting cannot remove a path.
         scope = LineScope(subjects=frozenset(configuration.ledger.subjects(line)))
         prefixes = configuration.device.rule_sources.get(line.number, ())
         sources = tuple(map(ip_network, prefixes)) if all(prefixes) else ()
-        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(line), sources=sources)
+        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(command), sources=sources)
     for interface, selector, assumption in filtering_settings(configuration):
         scope = LineScope(subjects=frozenset({interface}))
         yield IgnoredLine(assumption=assumption, scope=scope, selector=selector)
@@ -202,12 +216,11 @@ def stanza_of(configuration: Configuration, line: Line) -> str | None:
     return None
 
 
-def _hook_ruleset(line: Line) -> Ruleset | None:
+def _hook_ruleset(command: KernelCommand | None) -> Ruleset | None:
     """Return the rule of a hook as a rule set, or None if the line is not a rule that loads by itself."""
-    words = parse_firewall_hook(line.text)
-    if not words:
+    if command is None or command.argv[0] not in {"iptables", "ip6tables"}:
         return None
-    ruleset, problems = load_ruleset([FirewallCommand(tool=words[0], arguments=tuple(words[1:]))])
+    ruleset, problems = load_ruleset([FirewallCommand(tool=command.argv[0], arguments=command.argv[1:])])
     return None if problems else ruleset
 
 

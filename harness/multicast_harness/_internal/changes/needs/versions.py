@@ -40,6 +40,8 @@ from .flows import NamedFlow, parse_named_flow
 from .outside_hosts import OutsideHosts, interface_addresses
 from .service_files import owners_of, read_service_files
 from .stand_in_nodes import USUAL_PREFIX, stand_in_assumptions, stand_in_node
+from .start_state.cluster_keys import ClusterKeys
+from .start_state.foreign_addresses import with_foreign_addresses
 from .state import RolloutSetting, SharedAddress, SiteState, cluster_nodes, link_addresses, parse_address
 from .switching import reachable_vlans
 
@@ -118,6 +120,7 @@ class _Resolver:
         for index, version in enumerate(versions):
             state = self._state(index, setting, version.hosts | outside, version.switches)
             states.append(replace(state, cables=all_cables | version.wiring.cables))
+        states[_OLD] = with_foreign_addresses(states[_OLD], self._old_site, self._sites[_NEW])
 
         assumptions = list(policy_assumptions) if fencing is None else []
         assumptions += self._guesses(states[_NEW])
@@ -157,6 +160,7 @@ class _Resolver:
             ha_status=read_ha_status(self._old_site.inputs, self._nodes) if is_proxmox else HaStatus(),
             temporary_nodes=frozenset(old_nodes.keys() ^ new_nodes.keys()),
             direct_cables=find_direct_cables(hosts_and_cables),
+            keys=ClusterKeys.of(self._old_site, self._sites[_NEW], self._nodes),
             flows=self._resolved_flows(),
             ceph_nodes=self._ceph_nodes([version.hosts for version in versions]),
             ignored=ignored,

@@ -5,20 +5,28 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from multicast_harness._internal.changes.change_check.line_diff import SettingChange
-from multicast_harness._internal.ingest.configs.linux.added_entries import hook_commands
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.configs.linux.links import DOWN, PEER_PORT
+from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
-from multicast_harness._internal.ingest.live_commands import routing_deletions
+from multicast_harness._internal.ingest.live_commands import is_covered, is_unmodelled
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.hosts import Exit, Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.attachments import OVS
 from multicast_harness._internal.site.devices import Port, Value
 from multicast_harness._internal.site.host_settings import options
 from multicast_harness._internal.site.host_settings.defaults import resolve_port, resolve_settings
 from multicast_harness._internal.site.hosts import OVS_INTERNAL
+from multicast_harness._internal.site.scripts.kernel_commands import (
+    KernelCommand,
+    Subject,
+    Verb,
+    parse_shell_line,
+)
+from ..procedures.ordering.kernel_state import NetworkChange
 from .host_links import host_table
+from .switch_coverage import Place
 
 _SUPPORTED = frozenset({"", "veth", "bond", "bridge", "vlan", OVS_INTERNAL})
 """The kinds of interfaces that a replica builds. A container's veth interface becomes a card."""
@@ -106,11 +114,7 @@ def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host)
             incomplete.add(name)
 
     applied = []
-    deleted_lines = before.device.rejected if any(routing_deletions(after.files)) else {}
     for change in changes:
-        if change.kind == "removed" and change.setting.line.number in deleted_lines:
-            applied.append(change)
-            continue
         if change.kind == "removed" and _only_adds_route(change.setting.line, before, built):
             applied.append(change)
             continue
@@ -124,7 +128,8 @@ def applied_changes(changes: Sequence[SettingChange], before: Host, after: Host)
 
 def _only_adds_route(line: Line, host: Host, built: Collection[str]) -> bool:
     """Return whether a line is a hook whose only command adds a unicast route that the replica has."""
-    if not is_hook(line.text) or len(hook_commands(line.text)) != 1:
+    hook = hooks_by_line(host.configuration).get(line.number)
+    if hook is None or hook.only_command is None:
         return False
     routes = [route for route in host.routes if route.line == line.number]
     return any(route.interface in built and not route.destination.is_multicast for route in routes)
@@ -225,3 +230,51 @@ def _applied_port_keys(host: Host, name: str) -> set[str]:
     if interface.master in host.meshed_bridges:
         keys.update(options.RSTP_PORT)
     return keys
+
+
+def rehearsed_commands(host: Host) -> list[KernelCommand]:
+    """Return the live commands that the replica of a host runs."""
+    if not host.live_commands:
+        return []
+    interfaces = {"", "lo", *host_table(host, vlans=()).links}
+    return [command for command in host.live_commands if command.interface in interfaces]
+
+
+def live_places(before: Host, after: Host) -> Iterator[Place]:
+    """Yield the rehearsed live commands, and the sysctl files whose changes only make them permanent."""
+    rehearsed = rehearsed_commands(after)
+    for file in after.files:
+        for number, command in enumerate(file.commands, 1):
+            if command in rehearsed:
+                yield file.name, number
+        if rehearsed and NetworkChange(before=before, after=after).only_stores_live_values(file.path):
+            yield file.name, 0
+
+
+def is_applied_live(change: SettingChange, before: Host, after: Host, *, is_settled: bool) -> bool:
+    """Return whether the replica has the effect of a changed line without evaluating that line.
+
+    ``is_settled`` is true if the archive records the results of the old hooks.
+    """
+    configuration = (before if change.kind == "removed" else after).configuration
+    line, rehearsed = change.setting.line, rehearsed_commands(after)
+    if configuration is not None and configuration.platform is RUNNING_STATE:
+        listed = parse_shell_line(line.text)
+        return bool(listed) and any(_changes_listed(live, listed[0]) for live in rehearsed)
+    hook = hooks_by_line(configuration).get(line.number)
+    if is_covered(hook, rehearsed):
+        return True
+    command = hook.only_command if hook and is_settled else None
+    if command is None or command.chain is None:
+        return False
+    # The replica has the listed rules, and such a change can only let more packets pass than they do.
+    if change.kind == "removed":
+        return command.drops
+    is_exception = any(command.bypasses(other.command) for other in after.startup_commands)
+    return is_exception and command.verb is Verb.INSERT and command.target == "ACCEPT"
+
+
+def _changes_listed(live: KernelCommand, listed: KernelCommand) -> bool:
+    if live.subject is listed.subject is Subject.RULE:  # A transcript has only the priority of a rule.
+        return live.options.get("priority") == listed.options.get("priority")
+    return is_unmodelled(live) and live.is_same_entry(listed)

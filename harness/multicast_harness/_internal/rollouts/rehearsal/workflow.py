@@ -263,7 +263,7 @@ def _choose_backend() -> str:
     return backends.default_for_replicas()
 
 
-def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:
+def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:  # noqa: PLR0911  one return per reason
     """Return the reason why the fencing software cannot run, or an empty string."""
     start = rollout.parser.old
     for program in _FENCING_PROGRAMS.get(start.setting.policy, ()):
@@ -278,6 +278,8 @@ def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:
     if not forms_ring(assessment := assessment_of(start)):
         fault = "the ring loses large packets" if assessment.membership.is_whole else "a node is cut off"
         return f"{fault} before the rollout"
+    if start.files.keys() - start.running.keys():  # Pacemaker would fence that node when the lab starts.
+        return "corosync is stopped on a node before the rollout"
     return ""
 
 
@@ -423,5 +425,7 @@ def _differences_from_site(rollout: Rollout, slots: Sequence[Slot], why_derived:
 def _differences_from_commands(actions: Collection[StepAction]) -> Iterator[str]:
     if StepAction.NETWORK in actions or StepAction.FIREWALL in actions:
         yield "the replica applies the hosts' files itself, and does not run the runbook's commands"
+    if StepAction.DUPLICATES in actions:
+        yield "the recorded neighbour entries stand in for the device that has a duplicate address"
     if StepAction.SWITCH in actions:
         yield "a switch is assumed to apply its commands without any interruption that the runbook omits"
