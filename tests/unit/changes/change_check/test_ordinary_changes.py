@@ -4,7 +4,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from multicast_harness import check_change
+from multicast_harness import check_change, rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 
@@ -32,6 +32,9 @@ NAS = [
     append(SWITCH, "interface GigabitEthernet1/0/9\n description nas\n switchport access vlan 20\n"),
     write("n1/etc/pve/storage.cfg", "nfs: images\n\tserver 10.0.0.200\n"),
 ]
+NAMED_NAS = [*NAS, sub("n1/etc/pve/storage.cfg", r"10\S+", "filer")]
+NAS_NAME = write("n1/etc/hosts", "10.0.0.200 filer\n")
+NO_NFS = "ip access-list extended NFS\n deny tcp any any eq 2049\n permit ip any any\n"
 POLICY = "policy-map MARK\n class class-default\n  {}\n"
 FILTER = " ip access-group LAN in\nip access-list extended LAN\n permit ip {} 0.0.0.255 any\n"
 
@@ -67,7 +70,10 @@ HARMLESS = {
     "marking": ([], [on_ports("service-policy input MARK"), append(SWITCH, POLICY.format("set dscp cs6"))]),
     "virtual gateway": (ROUTED, [sub(SWITCH, r"\.254", ".253"), append(SWITCH, " vrrp 1 ip 10.0.0.254\n")]),
 }
+STORM_LIMIT = on_ports("storm-control multicast level pps 5k")
 UNDECIDED = {
+    "storm control that shuts down": ([on_ports("storm-control action shutdown")], [STORM_LIMIT]),
+    "storm control beside PIM": ([*ROUTED, append(SWITCH, " ip pim sparse-mode\n")], [STORM_LIMIT]),
     "forgotten uplink": ([*BRIDGED, UPLINK], [allow_40("123")]),
     "fixed MAC address": ([], [on_ports("switchport port-security mac-address 0200.0000.0001")]),
     "tight storm control": ([], [on_ports("storm-control multicast level 0.01")]),
@@ -80,6 +86,8 @@ BROKEN_NEEDS = {
     "gateway's prefix": (ROUTED, [sub(SWITCH, r"255\.0", "255.128")], "gateway:10.0.0.254"),
 }
 FAULTY_LINES = {
+    "named server": ([*NAMED_NAS, NAS_NAME], [append(SWITCH, " shutdown\n")], "storage.cfg"),
+    "list of a node": (NAS, [on_ports("ip access-group NFS in"), append(SWITCH, NO_NFS)], "storage.cfg"),
     "VLAN of a guest": ([*BRIDGED, GUEST], [sub(SWITCH, "20,30", "20")], "100.conf"),
     "bridge of a guest": ([*BRIDGED, GUEST], [sub(INTERFACES, "vmbr0", "vmbr1")], "100.conf"),
     "port of a server": (NAS, [append(SWITCH, " shutdown\n")], "storage.cfg"),
@@ -143,6 +151,16 @@ def test_restart_of_the_spanning_tree_is_accepted_as_downtime(accept, status):
     assert report.status == status
 
 
+@pytest.mark.parametrize(("release", "is_doubted"), [("", True), ("3.1.7", False)])
+def test_rehearsal_that_needs_the_longer_default_token_depends_on_the_release(release, is_doubted):
+    banner = write("version.txt", f"root@n1:~# corosync -v\nCorosync Cluster Engine, version '{release}'\n")
+    check([banner] if release else [], [sub(SWITCH, "name=br", "igmp-snooping=yes name=br")], routeros())
+
+    codes = {doubt.code for doubt in rehearse("old", "new", lab=False).open_doubts}
+
+    assert (AssumptionCode.COROSYNC_VERSION in codes) is is_doubted
+
+
 def test_order_that_needs_the_longer_default_token_depends_on_the_release():
     report = check([], [sub(SWITCH, "name=br", "igmp-snooping=yes name=br")], routeros())
 
@@ -163,3 +181,72 @@ def test_peer_link_must_carry_the_vlans_of_the_nodes():
     report = check(preparation, [prune], switch, BOND, accept_loss=ALL_LOSSES)
 
     assert [need.latest.name for need in report.failed_needs] == ["mlag"]
+
+
+TWO_EXITS = [
+    UPLINK,
+    sub(SWITCH, r"uplink\n(.*\n).*\n", r"leaf2\n\1"),
+    append(SWITCH, "interface GigabitEthernet1/0/9\n description gateway001\n switchport access vlan 20\n"),
+    append(INTERFACES, " gateway 10.0.0.254\n"),
+]
+ENDANGERED = {
+    "pruned trunk": (TWO_EXITS, [sub(SWITCH, "20,30", "30")]),
+    "mistyped card": (BRIDGED, [sub(FIRST, "eno1", "eon1")]),
+    "unresolved server": (NAMED_NAS, [append(SWITCH, " shutdown\n")]),
+    "guarded uplink": ([UPLINK], [append(SWITCH, " spanning-tree bpduguard enable\n")]),
+    "unknown ports": (
+        [*BRIDGED, sub(SWITCH, " description.*\n", "")],
+        [sub(INTERFACES, "30 40", "30 40 50")],
+    ),
+}
+
+
+@pytest.mark.parametrize(("preparation", "edits"), ENDANGERED.values(), ids=ENDANGERED)
+def test_advised_options_do_not_accept_an_endangered_need(preparation, edits):
+    report = check(preparation, edits, accept_loss=ALL_LOSSES)
+    advised = [value for step in report.next_steps for value in step.accept]
+
+    assert check_change("old", "new", accept=advised, accept_loss=ALL_LOSSES).status == "unverified"
+
+
+def test_trunk_that_is_described_as_a_downlink_may_lose_the_vlan_of_the_gateway():
+    preparation = [*TWO_EXITS, sub(SWITCH, "leaf2", "leaf2 downlink")]
+
+    assert check(preparation, [sub(SWITCH, "20,30", "30")], accept_loss=ALL_LOSSES).status == "passed"
+
+
+def test_unresolved_storage_server_does_not_affect_an_unrelated_change():
+    assert check(NAMED_NAS, [STORM_LIMIT]).status == "passed"
+
+
+def test_access_list_that_permits_the_storage_server_is_an_acceptable_loss():
+    edits = [on_ports("ip access-group NFS in"), append(SWITCH, NO_NFS.replace("2049", "23"))]
+
+    assert check(NAS, edits, accept_loss=ALL_LOSSES).status == "passed"
+
+
+CLUSTER_FILES = "**/corosync.conf"
+
+
+@pytest.mark.parametrize(("accept_degraded", "status"), [(False, "failed"), (True, "passed")])
+def test_removal_of_the_second_link_is_a_loss_of_redundancy(accept_degraded, status):
+    preparation = [
+        sub(INTERFACES, r" address 10.0.0(.*)", r"\g<0>\n address 10.0.1\1"),
+        sub(CLUSTER_FILES, r"ring0_addr: 10.0.0(.*)", r"\g<0>\n    ring1_addr: 10.0.1\1"),
+    ]
+    edits = [sub(CLUSTER_FILES, ".*ring1_addr.*\n", ""), sub(CLUSTER_FILES, "config_version: ", r"\g<0>1")]
+
+    assert check(preparation, edits, accept_degraded=accept_degraded).status == status
+
+
+def test_member_with_an_outdated_corosync_conf_fails():
+    def copy_to_nodes(files):
+        original = next(Path("old").glob(CLUSTER_FILES))
+        text = original.read_text(encoding="utf-8")
+        original.unlink()
+        for node in ("n1", "n2", "n3"):
+            write(f"{node}/etc/corosync/corosync.conf", text)(files)
+
+    report = check([copy_to_nodes], [sub(f"n[12]/{CLUSTER_FILES}", "config_version: ", r"\g<0>1")])
+
+    assert [line.file for line in report.responsible] == ["new/n3/etc/corosync/corosync.conf"]

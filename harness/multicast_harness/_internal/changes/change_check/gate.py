@@ -48,6 +48,7 @@ from .needs_check import NeedOptions, check_needs
 from .network_assumptions import draft_in_vlan, network_assumptions
 from .network_models import SimulatedNetwork
 from .networks import Networks
+from .old_token import fencing_doubts, may_have_old_token
 from .pairing import pair_devices, with_current_cards
 from .rejections import (
     Rejection,
@@ -267,14 +268,15 @@ class ChangeCheck:
                 continue
             comparisons.append(comparison)
             unverified += self._doubts(comparison, network)
+            traffic = self._cluster_traffic(network)
+            if traffic and self.needs and may_have_old_token(self._before, self.needs.old):
+                unverified += fencing_doubts(comparison, traffic, self.needs.old, campaign)
         return comparisons, unverified
 
     def _doubts(self, comparison: NetworkComparison, network: SimulatedNetwork) -> Iterator[Unverified]:
         """Yield the changes that the simulation of a network fails to verify."""
         if comparison.snooping_risk:
             yield from self._report_unverified(comparison.snooping_risk, needs_input=True)
-        if self.needs is not None and comparison.fencing is not None:
-            yield from self.needs.token_doubts(comparison.transition[0].longest_s)
         if not self._simulated_lines or comparison.worse:
             return
         doubt = why_inconclusive(

@@ -9,7 +9,6 @@ from functools import cached_property
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
 from multicast_harness._internal.text import join_names
 from ..needs.assessment import Assessment, NeedResult
 from ..needs.balancing_bonds import balancing_assumptions
@@ -27,6 +26,7 @@ from ..needs.reloading import reload_rejection
 from ..needs.running_state import with_listed_interfaces
 from ..needs.state import SiteState, cluster_nodes
 from .line_diff import Downtime, EndangeredNeed, Unverified
+from .old_token import for_old_release, may_have_old_token, with_old_token
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -323,38 +323,12 @@ class NeedsCheck:
         if not (self.before.membership.is_whole and self.comparison.keeps_quorum):
             return OrderFindings()
         findings = self._order_check(self.old, self.new, self.source)
-        if findings.unverified or not findings.has_interruptions or not self._may_have_old_token:
+        if findings.unverified or not findings.has_interruptions:
             return findings
-        with_old_token = self._order_check(_with_old_token(self.old), _with_old_token(self.new), self.source)
-        return replace(findings, unverified=tuple(map(_for_old_release, with_old_token.unverified)))
-
-    def token_doubts(self, outage_s: float) -> Iterator[Unverified]:
-        """Yield a finding if an outage outlasts the token timeout of corosync 3.0, which may be installed."""
-        shorter_s = _with_old_token(self.old).config.token_s
-        if self._may_have_old_token and shorter_s < min(outage_s, self._old_config.token_s):
-            reason = f"an interruption of {outage_s:.1f} s may split the cluster"
-            yield _for_old_release(Downtime(file=self.source, reason=reason, needs_input=True))
-
-    @property
-    def _may_have_old_token(self) -> bool:
-        """Whether the token timeout is the default of an unknown release."""
-        is_explicit = self._old_config.times.token_s and self._new_config.times.token_s
-        return not is_explicit and not self.cablings.old_site.corosync_releases
-
-
-def _for_old_release(doubt: Unverified) -> Unverified:
-    return replace(
-        doubt,
-        reason=f"if the nodes run corosync 3.0, whose default token timeout is 1 s, {doubt.reason}",
-        code=AssumptionCode.COROSYNC_VERSION,
-        remedy="add the output of corosync -v to OLD",
-    )
-
-
-def _with_old_token(state: SiteState) -> SiteState:
-    config = replace(state.config, default_token_s=OLD_TOKEN_MS / 1000)
-    files, running = dict.fromkeys(state.files, config), dict.fromkeys(state.running, config)
-    return replace(state, files=files, running=running, shared_config=config)
+        if not may_have_old_token(self.cablings.old_site, self.old, self.new):
+            return findings
+        shorter = self._order_check(with_old_token(self.old), with_old_token(self.new), self.source)
+        return replace(findings, unverified=tuple(map(for_old_release, shorter.unverified)))
 
 
 def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) -> Iterator[Unverified]:

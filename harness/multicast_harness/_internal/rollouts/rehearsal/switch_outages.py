@@ -6,10 +6,17 @@ import math
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.old_token import (
+    for_old_release,
+    may_have_old_token,
+    with_old_token,
+)
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.end_state.limits import root_timers_assumption
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.emit.model import SWITCH_RESTART_S, Effect, Scope
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.replica.site_replica import SOURCE
@@ -92,6 +99,18 @@ def length_assumptions(slots: Sequence[Slot]) -> Iterator[Assumption]:
             assumed_s=f"{row.length_s:g}",
             survived_s="any" if longest_s is None else f"{longest_s:g}",
         )
+
+
+def token_doubts(site: Site, slots: Sequence[Slot]) -> Iterator[Unverified]:
+    """Yield the steps that keep quorum only with the default token timeout of corosync 3.1 and later."""
+    for slot in slots:
+        after = slot.transition.after
+        if not slot.phases or not may_have_old_token(site, after):
+            continue
+        usual, shorter = after.config, with_old_token(after).config
+        if 0 < _spare_s(slot) <= usual.token_s + usual.consensus_s - shorter.token_s - shorter.consensus_s:
+            reason = f'a node may lose quorum during "{slot.transition.step.text}"'
+            yield for_old_release(Unverified(file="", reason=reason, needs_input=True))
 
 
 def _has_assumed_delay(slot: Slot) -> bool:

@@ -41,7 +41,7 @@ from .result import NOT_YET_REHEARSED, MissingLab, Rehearsal
 from .schedule import Slot
 from .start import compare_start
 from .step_dependencies import step_dependencies
-from .switch_outages import length_assumptions
+from .switch_outages import length_assumptions, token_doubts
 
 DEFAULT_WITHIN_S = 1800.0
 _NO_REPLICA = "no replica runs"
@@ -230,6 +230,7 @@ def _result(
         *gaps,
         *_unapplied(outcome, rollout.parser, rollout.source),
         *unknown_needs,
+        *token_doubts(rollout.inputs.old, trial.scenario.slots),
         *request.end_state.unverified,
         *step_dependencies(rollout, trial, request.end_state),
     )
