@@ -70,7 +70,7 @@ HARMLESS = {
     "marking": ([], [on_ports("service-policy input MARK"), append(SWITCH, POLICY.format("set dscp cs6"))]),
     "virtual gateway": (ROUTED, [sub(SWITCH, r"\.254", ".253"), append(SWITCH, " vrrp 1 ip 10.0.0.254\n")]),
 }
-STORM_LIMIT = on_ports("storm-control multicast level pps 5k")
+STORM_LIMIT = on_ports("storm-control multicast level 5.00")
 UNDECIDED = {
     "storm control that shuts down": ([on_ports("storm-control action shutdown")], [STORM_LIMIT]),
     "storm control beside PIM": ([*ROUTED, append(SWITCH, " ip pim sparse-mode\n")], [STORM_LIMIT]),

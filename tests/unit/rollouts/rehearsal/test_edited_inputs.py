@@ -196,7 +196,7 @@ def test_end_state_with_an_old_fault_fails_as_with_require_healthy():
     ("lines", "is_applied"),
     [
         (" storm-control multicast level pps 5k\n", True),
-        (" storm-control multicast level 1.00\n", False),
+        (" storm-control multicast level 0.10\n", False),
         (" switchport protected\n", True),
         (
             " ip access-group A in\nip access-list extended A\n deny tcp any any eq 23\n permit ip any any\n",

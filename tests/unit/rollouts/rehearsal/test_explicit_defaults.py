@@ -52,13 +52,16 @@ def skip_simulations(monkeypatch):
 
 def read_layout(name):
     """Return the files of a layout, without the default miimon of its LACP bonds."""
-    files = {}
+    # An edited bond may restart, which only the token timeout of a known release is certain to outlast.
+    files = {"version.txt": "# corosync -v\nCorosync Cluster Engine, version '3.1.7'\n"}
     for path in sorted((LAYOUTS / name).rglob("*")):
         if path.is_file():
             text = path.read_text(encoding="utf-8")
             if "802.3ad" in text:
                 text = re.sub(r"(?m)^(?:\tbond-miimon |miimon=)100\n", "", text)
             files[str(path.relative_to(LAYOUTS / name))] = text
+    if not any("linknumber" in text or "knet" in text for text in files.values()):
+        del files["version.txt"]  # The layout may run corosync 2.
     if "pve1/etc/network/interfaces" in files:
         files["cluster.fw"] = CLUSTER_FW.format(0)
         files["nodes/pve1/host.fw"] = "[OPTIONS]\nnosmurfs: 1\n"

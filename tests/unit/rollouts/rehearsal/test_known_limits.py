@@ -116,7 +116,8 @@ def test_manual_shutdown_is_doubted_if_another_member_must_come_up_first(
     result = rehearse(old, new, step=["apply rack1"], accept_degraded=True, accept_loss=["rack1:"], lab=False)
 
     assert result.status == "unverified"
-    assert codes(result) == ({AssumptionCode.MANUAL_COMMANDS} if is_doubted else set())
+    doubts = {AssumptionCode.MANUAL_COMMANDS, AssumptionCode.COROSYNC_VERSION}
+    assert codes(result) == (doubts if is_doubted else set())
 
 
 def bonded_site(folder, mode):

@@ -77,6 +77,7 @@ EFFECTS: Mapping[str, SettingEffect] = {
 REMEDIES = {
     "miimon": f"set miimon to a value from 1 to {BRIEF_DELAY_MS}",
     "min_links": "keep the previous minimum number of links",
+    "name": "correct the card's name, or add an archive to OLD that shows the renamed card",
     "master": "make the interface a port of only one bond or bridge",
 }
 """The steps for the settings that can take a node's uplink down, whose acceptance is not advised."""
