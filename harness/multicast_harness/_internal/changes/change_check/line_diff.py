@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from functools import partial
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -297,7 +297,7 @@ class EndangeredNeed(Unverified):
     @classmethod
     def instead_of(cls, finding: Unverified, remedy: str) -> EndangeredNeed:
         """Return a finding whose only advised step is a remedy."""
-        return cls(**asdict(finding) | {"remedy": remedy})
+        return cls(**asdict(replace(finding, remedy=remedy)))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
