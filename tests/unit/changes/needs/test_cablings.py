@@ -224,6 +224,7 @@ def test_missing_switch_matters_only_for_traffic_that_it_may_reject(tmp_path, ed
 
 def test_stated_unmanaged_switch_settles_a_larger_mtu(tmp_path):
     old = write_site(tmp_path / "old", None)
+    (old / "version.txt").write_text("# corosync -v\nCorosync Cluster Engine, version '3.1.7'\n")
     new = edited_copy(old, "new", ("n*/etc/network/interfaces", "/24\n", "/24\n\tmtu 9000\n"))
     status, result = predict(old, new)
     assert status == "question"
