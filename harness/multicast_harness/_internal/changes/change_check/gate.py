@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from functools import cached_property, partial
 from ipaddress import IPv6Address
 
@@ -31,7 +31,6 @@ from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
 from .cluster_needs.guests import guest_rejections
 from .cluster_needs.known_paths import with_known_paths
-from .cluster_needs.storage_servers import storage_rejections
 from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
@@ -49,6 +48,7 @@ from .needs_check import NeedOptions, check_needs
 from .network_assumptions import draft_in_vlan, network_assumptions
 from .network_models import SimulatedNetwork
 from .networks import Networks
+from .old_token import fencing_doubts, may_have_old_token
 from .pairing import pair_devices, with_current_cards
 from .rejections import (
     Rejection,
@@ -268,6 +268,9 @@ class ChangeCheck:
                 continue
             comparisons.append(comparison)
             unverified += self._doubts(comparison, network)
+            traffic = self._cluster_traffic(network)
+            if traffic and self.needs and may_have_old_token(self._before, self.needs.old):
+                unverified += fencing_doubts(comparison, traffic, self.needs.old, campaign)
         return comparisons, unverified
 
     def _doubts(self, comparison: NetworkComparison, network: SimulatedNetwork) -> Iterator[Unverified]:
@@ -295,8 +298,7 @@ class ChangeCheck:
         findings += flooding_assumptions(comparisons, self._planned.hosts)
         for stale in self._stale_versions:
             if not stale.is_refused:
-                doubt = replace(stale.finding, remedy="raise config_version")
-                findings.append(EndangeredNeed(**asdict(doubt)))
+                findings.append(EndangeredNeed.instead_of(stale.finding, "raise config_version"))
         sites = self._before, self._after
         if self.needs is None:
             return [*findings, *address_doubts(sites, self._hosts, self._vlan)]
@@ -407,7 +409,6 @@ class ChangeCheck:
         yield from lag_count_rejections(self._switches.values())
         if self.needs is not None:
             yield from guard_rejections(self.needs)
-            yield from storage_rejections(self.needs, self._before, self._after)
             yield from guest_rejections(self.needs, self._after)
 
     @cached_property
