@@ -147,7 +147,10 @@ def _find_wrong_setting(
         wanted = default if intended[key] is None else intended[key]
         # If a querier only needs a source address, any address will do.
         is_free = key.name == "querier.address" and intended[key] is None
-        if after.get(key, default) != wanted and not is_free:
+        actual = after.get(key, default)
+        # A limit of 0 equals False in Python, but it drops all multicast.
+        keeps_limit = key.name == "storm_control" and wanted is False and actual is not False
+        if (actual != wanted or keeps_limit) and not is_free:
             return f"they would not lead to the intended value of {key}"
     ports = {key.port for key in intended}
     for name in ports & old.device.lags.keys():
@@ -166,6 +169,8 @@ def _is_expected(key: SettingKey, value: object, intended: Collection[SettingKey
         return True
     if key.name == "mtu":  # Some switches have one MTU for all ports.
         return any(other.name == "mtu" for other in intended)
+    if key.name == "storm_control" and any(other._replace(vlan=key.vlan) == key for other in intended):
+        return True  # The limit of a port applies to all VLANs.
     if (timer := key.name.removeprefix("mld.")) in _TIMERS:  # Some switches have one timer for all VLANs.
         return any(other.name == timer or (other.vlan == key.vlan and not other.port) for other in intended)
     if key.port:
