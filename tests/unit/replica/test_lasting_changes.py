@@ -374,3 +374,11 @@ def test_lost_address_returns_to_one_of_two_adapters_only_with_evidence(files, e
     host = compare({"ip -d address": adapters, **files})[0]
     added = [command.argv for suspect in host.suspects for command in suspect.reset.commands]
     assert [argv[-1] for argv in added if argv[:3] == ("ip", "address", "add")] == expected
+
+
+def test_banned_peer_skips_the_jail_but_not_the_rest_of_the_firewall():
+    listing = chains("INPUT -j f2b-all", "f2b-all -s 10.0.0.12/32 -j DROP")
+    (ban,) = compare({SAVE: listing})[0].suspects
+    repair = repairs(ban)[0]
+    assert repair.lasting.owner is SettingOwner.FAIL2BAN
+    assert repair.commands[0].argv[1:] == ("-I", "f2b-all", "-s", "10.0.0.12,10.0.0.13", "-j", "RETURN")

@@ -21,7 +21,7 @@ from .file_keys import file_key
 from .file_parser import digest_of
 from .live_commands import LIVE_FIREWALL, LIVE_NETWORK, with_inserted_rule
 from .load import Site
-from .outputs.firewall.nft_scripts import FLUSH_RULESET
+from .outputs.firewall.nft_scripts import FLUSH_RULESET, INCLUDE
 
 _SHARED_FOLDER, _NODE_FOLDER = "/etc/pve/", "/etc/pve/local/"
 _SHARED_PATH_BY_LOCAL = {
@@ -63,10 +63,31 @@ def apply_edits(old: Site, new: Site) -> tuple[Site, Site]:
     return old, new
 
 
+def saves_live_rules(path: str, old: str, new: str, commands: Iterable[str]) -> bool:
+    """Return whether a rule file only gains the rules that live commands insert, and so needs no reload."""
+    expected = old
+    for command in commands:
+        if _listing_command(command).replace("-legacy", "") == _LISTINGS.get(path):
+            expected = with_inserted_rule(expected, command) or expected
+    return expected != old and expected.splitlines() == new.splitlines()
+
+
+def _is_only_saved(old_file: Member, file: Member, live_files: Iterable[Member]) -> bool:
+    for live in live_files:
+        if (live.host, live.path) == (file.host, LIVE_FIREWALL):
+            return saves_live_rules(file.path, old_file.text(), file.text(), live.text().splitlines())
+    return False
+
+
+def _listing_command(command: str) -> str:
+    """Return the command that lists the rules which a firewall command changes."""
+    program = command.partition(" ")[0]
+    return _LISTINGS["/etc/nftables.conf"] if program == "nft" else f"{program.removesuffix('-nft')}-save"
+
+
 def find_changed_listing(members: Iterable[Member], command: str) -> Member | None:
     """Return the new version of the listing into which a command inserts a rule, or None if there is none."""
-    program = command.partition(" ")[0]
-    wanted = _LISTINGS["/etc/nftables.conf"] if program == "nft" else f"{program.removesuffix('-nft')}-save"
+    wanted = _listing_command(command)
     for member in members:
         is_listing = member.snapshot is not None and member.command.replace("-nft-", "-").startswith(wanted)
         if is_listing and (text := with_inserted_rule(member.text(), command)):
@@ -75,13 +96,14 @@ def find_changed_listing(members: Iterable[Member], command: str) -> Member | No
 
 
 def boot_commands(members: Iterable[Member]) -> Iterator[FirewallCommand]:
-    """Yield the commands that load the complete rule files of a host at boot."""
+    """Yield the commands that load the complete rule files of a host at boot, without included files."""
     for member in members:
         listing = _LISTINGS.get(member.path)
         if listing is None or member.path in UFW_FILES.values():
             continue
         if listing.startswith("nft"):
-            yield FirewallCommand(tool="nft", arguments=("-f", "-"), text=member.text())
+            lines = [line for line in member.text().split("\n") if not INCLUDE.match(line)]
+            yield FirewallCommand(tool="nft", arguments=("-f", "-"), text="\n".join(lines))
         else:
             yield FirewallCommand(tool=listing.replace("save", "restore"), arguments=(), text=member.text())
 
@@ -232,6 +254,9 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     new = replace(new, edited_rule_files=(*new.edited_rule_files, file))
     if old_file is not None:
         old = replace(old, edited_rule_files=(*old.edited_rule_files, old_file))
+        if _is_only_saved(old_file, file, new.live_commands):
+            # The live commands make the same change to the listing, where it is evaluated.
+            return _without(old, {old_file.name}), _without(new, {file.name})
     if old_listing is None or new_listing is None:
         # Without a listing, the host is assumed to have loaded each version of the file.
         if old_file is not None:

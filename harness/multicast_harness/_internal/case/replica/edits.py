@@ -25,6 +25,7 @@ _PATCHED = frozenset(
     {
         SettingOwner.RULE_FILE,
         SettingOwner.UFW,
+        SettingOwner.FAIL2BAN,
         SettingOwner.NETWORK_FILE,
         SettingOwner.SYSCTL_FILE,
         SettingOwner.UNKNOWN,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import pairwise
 
 from multicast_harness._internal.ingest.bundles import Member
@@ -12,8 +13,10 @@ from multicast_harness._internal.ingest.bundles.service_files import firewalld_i
 from multicast_harness._internal.ingest.edited_archives import find_changed_listing
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
+from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import INCLUDE
 from multicast_harness._internal.ingest.rule_files import rule_files
-from multicast_harness._internal.site.firewall import parse_rule_lines
+from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
+from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
 from multicast_harness._internal.site.openings import ChainAddress, Manager, parse_insertion
 from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
 from .files import NoPatchError, PlannedFiles, device_path
@@ -41,7 +44,8 @@ def is_firewall_file(path: str) -> bool:
 def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     """Add the rule that an nft or iptables command inserts to the file of its chain. Raises NoPatchError.
 
-    If only the running host has the chain, the command itself becomes a part of the fix.
+    If only the running host has the chain, the command itself becomes a part of the fix. It also
+    accompanies the edit of a file that should not be reloaded.
     """
     insertion = parse_insertion(argv)
     if insertion is None:
@@ -55,20 +59,58 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
         override_dropping_hooks(files, host, argv, is_saved=False)
         return
     for manager in Manager:
-        if manager.owns_any([table, chain]):
+        # Unlike the other programs, fail2ban leaves a foreign rule in its chain until the jail stops.
+        if manager.owns_any([table, chain]) and manager is not Manager.FAIL2BAN:
             raise NoPatchError(manager.note)
     command = shlex.join(argv)
+    members = files.of_host(host)
+    if any(each.path == LIVE_FIREWALL and command in files.text(each).splitlines() for each in members):
+        return
+    listing = find_changed_listing(members, command)
     for member in _rule_files(files, host, tool):
         if text := with_inserted_rule(files.text(member), command):
             files.update(member, text, host)
+            if listing is not None and _avoids_reload(member, listing, address):
+                files.add_live_commands(host, LIVE_FIREWALL, [command])
             override_dropping_hooks(files, host, argv, is_saved=True)
             return
     # The absence of a rule file shows nothing if the archive lacks the host's other configuration too.
-    members = files.of_host(host)
-    if not network_files(members) or find_changed_listing(members, command) is None:
+    if not network_files(members) or listing is None:
         raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
     files.add_live_commands(host, LIVE_FIREWALL, [command])
     override_dropping_hooks(files, host, argv, is_saved=False)
+
+
+def _avoids_reload(file: Member, listing: Member, address: ChainAddress) -> bool:
+    """Return whether a reload would load unknown files, or discard the rules of another program.
+
+    In ``listing``, the chain at ``address`` already starts with the new rule.
+    """
+    lines = file.text().splitlines()
+    saved = parse_rule_lines(address.tool, lines)
+    running = parse_rule_lines(address.tool, listing.text().splitlines())
+    if any(map(INCLUDE.match, lines)):
+        # An included file that puts its rules first would also precede the new rule at the next boot.
+        return _chain_rules(saved, address)[:1] == _chain_rules(running, address)[1:2]
+    return not _managed_rules(running) <= _managed_rules(saved)
+
+
+def _chain_rules(lines: Sequence[RuleLine], address: ChainAddress) -> list[FirewallRule]:
+    """Return the rules of an nft chain in a form that does not depend on their notation."""
+    rules: list[FirewallRule] = []
+    for line in lines:
+        if line.is_rule and line.place == address[1:] and not line.text.startswith("#"):
+            rules += (replace(rule, text="") for rule in line.parsed)
+    return rules
+
+
+def _managed_rules(lines: Sequence[RuleLine]) -> set[str]:
+    """Return the rules in the chains of programs such as fail2ban and Docker."""
+    rules = set()
+    for line in lines:
+        if line.is_rule and any(manager.owns_any([line.table, line.chain]) for manager in Manager):
+            rules.add(line.bare)
+    return rules
 
 
 def patch_ufw(files: PlannedFiles, host: str, argv: Argv) -> None:

@@ -24,6 +24,7 @@ from ..file_parser import InputFile
 from ..host_files import path_in_tree
 from ..live_commands import LIVE_FIREWALL
 from ..load import Site
+from ..outputs.firewall.nft_scripts import INCLUDE
 from ..rule_files import loading_tool
 from ..service_inputs import FirewalldFolder, is_firewalld_table, read_text
 from .files import FIREWALLD, IPTABLES, NFT, PROXMOX, FirewallFiles
@@ -38,7 +39,6 @@ _RULE_FILE = re.compile(
     r"/etc/(?:nftables\.conf|iptables/rules\.v[46]|sysconfig/(?:ip6?tables|nftables\.conf))$"
 )
 _OTHER_FRONT_END = re.compile(r"(?:^|/)(ufw|shorewall6?)/[^/]+$")
-_INCLUDE = re.compile(r"\s*include\s")
 _PROXMOX_CHAIN = "PVEFW-"
 _NO_NODE = (
     "these rules belong to no known node and are ignored; put the file in a folder named after its node"
@@ -287,7 +287,7 @@ class SiteFirewalls:
         files: Iterator[InputFile] = (self._parsed[source] for source in sources if source in self._parsed)
         for file in files:
             for number, text in enumerate(file.lines, start=1):
-                if _INCLUDE.match(text):
+                if INCLUDE.match(text):
                     yield AssumptionCode.FIREWALL_NOT_PARSED.assumption(
                         file=file.member.name, line=number, reason="the included files are not evaluated"
                     )

@@ -68,6 +68,7 @@ class SettingOwner(Enum):
     FIREWALLD = auto()
     UFW = auto()
     DOCKER = auto()
+    FAIL2BAN = auto()
     RULE_FILE = auto()
     NETWORK_FILE = auto()
     SYSCTL_FILE = auto()

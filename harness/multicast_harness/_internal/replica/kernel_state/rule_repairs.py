@@ -18,6 +18,7 @@ from multicast_harness._internal.site.openings import (
     MEMBERSHIP,
     PATH_MTU_DISCOVERY,
     ChainAddress,
+    Manager,
     Opening,
 )
 from .model import DeviceChange, Exemption, LineEdit, rules_in_same_table
@@ -90,6 +91,8 @@ def _insertions(
     if not target.has_safe_names:
         return []
     hooks = reaching_hooks(rule, table)
+    if rule.is_rule and Manager.FAIL2BAN.owns_any([rule.chain]):
+        return _skip_bans(_exemption([_TrafficKind.ALL], target, hooks, culprit.host, paths))
     by_matches: dict[tuple[str, ...], DeviceChange] = {}
     for kinds in _widening_traffic(rule, paths):
         exemption = _exemption(kinds, target, hooks, culprit.host, paths)
@@ -103,6 +106,17 @@ def _insertions(
         # Two sets of traffic kinds can result in the same rules, which are then tried only once.
         by_matches[matches] = replace(change, exemption=exemption)
     return list(by_matches.values())
+
+
+def _skip_bans(exemption: Exemption) -> list[DeviceChange]:
+    """Let the peers skip a chain of bans, which block more than corosync. The other chains still apply."""
+    chain = exemption.chain
+    verdict = "return" if chain.tool == "nft" else "-j RETURN"
+    pairs = [chain.insert_rule(f"{match} {verdict}") for match in exemption.matches]
+    if not pairs:
+        return []
+    commands, undo = zip(*pairs, strict=True)
+    return [DeviceChange(commands=commands, undo=undo, exemption=exemption)]
 
 
 def _translates(rule: RuleLine) -> bool:

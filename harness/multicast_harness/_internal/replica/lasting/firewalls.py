@@ -48,6 +48,9 @@ def lasting_repairs(
             lasting = _rule_file(node, rule, exemption)
         elif is_bypass:
             lasting = _general_advice(manager)
+        elif manager is Manager.FAIL2BAN and exemption is not None:
+            text = f"exempt the peers from the bans in {rule.chain}; {manager.note}"
+            lasting = replace(_general_advice(manager), text=text, owner=SettingOwner.FAIL2BAN)
         else:
             specific = _for_manager(manager, node, rule, hooks, exemption, paths)
             lasting = specific or _general_advice(manager)

@@ -13,6 +13,7 @@ from ..base.text import Line
 
 _TABLE = re.compile(r"(?:add |create )?(?=table )")
 FLUSH_RULESET = re.compile(r"\s*flush\s+ruleset[\s;]*(?:#.*)?")
+INCLUDE = re.compile(r"\s*include\s")
 _OTHER_USE = re.compile(r"[^#]*\$|\s*include\b")
 
 

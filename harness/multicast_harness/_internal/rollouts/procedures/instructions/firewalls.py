@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
     InvalidFileError,
     parse_file,
 )
+from multicast_harness._internal.ingest.edited_archives import saves_live_rules
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
@@ -82,7 +83,7 @@ def _node_instructions(
     if not changes and not live.commands:
         return _without_file_changes(node, obstacles)
 
-    rule_files, firewalld_files, proxmox_files = [], [], []
+    saved_files, rule_files, firewalld_files, proxmox_files = [], [], [], []
     for change in changes:
         if change.path in UFW_FILES.values():
             continue
@@ -90,9 +91,13 @@ def _node_instructions(
             firewalld_files.append(change)
         elif change.path.startswith(_PROXMOX_FOLDER):
             proxmox_files.append(change)
+        elif _is_only_saved(change, old_files, new_files):
+            saved_files.append(change)
         else:
             rule_files.append(change)
     instructions = replace(live, obstacles=obstacles)
+    if saved_files:
+        instructions = _saving_instructions(node, saved_files, new_files).then(instructions)
     if rule_files:
         instructions = instructions.then(_rule_instructions(node, rule_files, old_files, new_files))
     if ufw_files := [change for change in changes if change.path in UFW_FILES.values()]:
@@ -102,6 +107,16 @@ def _node_instructions(
     if proxmox_files:
         instructions = instructions.then(_proxmox_instructions(node, proxmox_files, service))
     return instructions
+
+
+def _is_only_saved(change: FileChange, old: Sequence[HostFile], new: Sequence[HostFile]) -> bool:
+    """Return whether the versions of a rule file differ only in the live rules of one of them."""
+    before, after = change.old or "", change.new or ""
+    for files, original, edited in ((new, before, after), (old, after, before)):
+        for file in files:
+            if file.path == LIVE_FIREWALL and saves_live_rules(change.path, original, edited, file.settings):
+                return True
+    return False
 
 
 def _without_file_changes(node: str, obstacles: tuple[str, ...]) -> Instructions:
@@ -269,6 +284,17 @@ def _rule_instructions(
     forward = Loading(validation=validation, after=loads, records=records)
     backward = Loading(after=undo_loads)
     return file_instructions(node, changes, forward, backward, checks)
+
+
+def _saving_instructions(node: str, changes: Sequence[FileChange], new: Sequence[HostFile]) -> Instructions:
+    """Return the instructions that test and install some rule files, but do not load them."""
+    staged = {change.path: f"{change.backup}/new" for change in changes}
+    files = [file for file in new if file.path in staged]
+    validation: list[str] = []
+    for tool in ("nft", *_IPTABLES_TOOLS):
+        validation += _load_commands(tool, (), _of_tool(files, tool), staged)
+    notes = ("The file is not reloaded, so the other running rules stay in place.",)
+    return file_instructions(node, changes, Loading(validation=validation, notes=notes), Loading(), ())
 
 
 def _tool_loading(
