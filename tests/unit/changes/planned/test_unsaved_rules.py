@@ -85,3 +85,12 @@ def test_saved_rule_raises_no_doubt_about_its_file_or_an_unrelated_script(tmp_pa
     saved = with_inserted_rule(texts[NFT_FILE], NFT_ACCEPT)
     new = write_fix(tmp_path / "new", {f"n3{NFT_FILE}": saved, f"n3{LIVE_FIREWALL}": f"{NFT_ACCEPT}\n"})
     assert not mcast.check_change(old, new).unverified
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("banned", "lines"), [("10.0.0.1", [4]), ("192.0.2.9", [])])
+def test_ban_is_a_doubt_only_if_it_dropped_the_opened_traffic(tmp_path, banned, lines):
+    texts = WITH_JAIL | {SAVE: WITH_JAIL[SAVE].replace("192.0.2.9", banned)}
+    old = write_site(tmp_path / "old", [(1, 2), (3,)], {3: texts})
+    new = write_fix(tmp_path / "new", {f"n3{LIVE_FIREWALL}": f"{ACCEPT}\n"})
+    assert [entry.line for entry in mcast.check_change(old, new).unverified] == lines

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from multicast_harness._internal.collect.boot_scripts import parse_boot_scripts
@@ -11,12 +11,13 @@ from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.edited_archives import boot_commands
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.host_files import StartupCommand
+from multicast_harness._internal.site.openings import Manager
 from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..crossings import RouteSource
 from ..evidence import is_same_host
 from ..state import SiteState
 from .effects import hook_effects, script_summaries
-from .firewalls import HookedFirewall, loaded_rules, opened_packets
+from .firewalls import HookedFirewall, HostFlow, loaded_rules, opened_packets
 
 _PLAIN_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 _OF_STOCK_SCRIPTS = frozenset({Subject.LINK, Subject.ADDRESS, Subject.VLAN, Subject.UNKNOWN})
@@ -60,11 +61,13 @@ class _HostChange:
 
     def closed_openings(self, trace: RouteSource) -> Iterator[ReturningFault]:
         """Yield the lines that may drop the traffic for which the change opens the firewall."""
-        if not self._after and not self._sites[0].inputs.kernel_state:
+        bans = self._ban_lines()
+        if not self._after and not self._sites[0].inputs.kernel_state and not bans:
             return
         opened = opened_packets(self._old, self._new, self._name, trace)
         if not opened:
             return
+        yield from self._returning_bans(bans, opened)
         files, old_members = self._old.firewalls.get(self._name), self._members(self._sites[0])
         boots_from_files = bool(old_members) and files is not None and files.tool in _PLAIN_TOOLS
         starts = [loaded_rules(self._new.firewall(self._name))]
@@ -79,6 +82,27 @@ class _HostChange:
             unexplained = [need for flow, need in opened.items() if booted.passes(flow)]
             if unexplained:
                 yield from self._scripts(Subject.FIREWALL, f"the rule that breaks {unexplained[0]}")
+
+    def _ban_lines(self) -> set[tuple[str, int]]:
+        """Return the file and the line of each old rule in the chains of fail2ban."""
+        files = self._old.firewalls.get(self._name)
+        lines: set[tuple[str, int]] = set()
+        for table in files.tables if files else ():
+            for name, chain in table.chains.items():
+                if Manager.FAIL2BAN.owns_any([name]):
+                    lines.update((table.source, table.rules[rule.line - 1].line) for rule in chain.rules)
+        return lines
+
+    def _returning_bans(
+        self, bans: set[tuple[str, int]], opened: Mapping[HostFlow, str]
+    ) -> Iterator[ReturningFault]:
+        """Yield the bans that dropped the opened traffic. The settings of fail2ban are not collected."""
+        firewall = self._old.firewall(self._name)
+        assert firewall is not None, "only an existing firewall can be opened"
+        decisions = [firewall.decide(flow.direction, flow.packet) for flow in opened]
+        for file, line in sorted(bans.intersection((each.file, each.line) for each in decisions)):
+            reason = "fail2ban may restore this ban; add the nodes to ignoreip in jail.local, and unban them"
+            yield ReturningFault(file, line, reason)
 
     def _members(self, site: Site) -> list[Member]:
         files = {}
