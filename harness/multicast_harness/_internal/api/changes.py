@@ -157,9 +157,6 @@ def apply_acceptances(
     accept_degraded: bool,
 ) -> ChangeReport:
     """Return the report for a result, in which the findings that the user has accepted are set apart."""
-    if accept_degraded:
-        faults = tuple(fault for fault in result.rejections if not fault.is_lost_redundancy)
-        result = replace(result, rejections=faults)
     accepted: dict[Unverified, None] = {}
     for item in result.unverified:
         is_intended_loss = isinstance(item, PossibleLoss) and is_intended(item.loss, intended)

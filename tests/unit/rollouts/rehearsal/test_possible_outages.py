@@ -183,17 +183,13 @@ def test_native_vlan_on_both_vpc_peers_is_a_doubt_only_for_a_node_with_one_leg(t
 
 
 @pytest.mark.parametrize("has_peer", [True, False])
-def test_port_type_on_only_one_vpc_peer_fails_if_the_peer_is_known(tmp_path, has_peer):
+def test_port_type_on_only_one_vpc_peer_is_a_doubt(tmp_path, has_peer):
     edge = " spanning-tree port type edge trunk\n"
     ash, fir = (vpc_peer(name).replace(edge, "") for name in ("ash", "fir"))
     old = vpc_site(tmp_path / "old", ash, fir if has_peer else "")
     new = vpc_site(tmp_path / "new", vpc_peer("ash"), fir if has_peer else "")
 
-    if has_peer:
-        assert check_change(old, new, lab=False).status == "failed"
-        assert check_change(old, new, lab=False, accept_degraded=True).status == "passed"
-    else:
-        assert SUSPENSION in doubted_by_both(old, new)
+    assert SUSPENSION in doubted_by_both(old, new)
 
 
 def test_port_type_on_both_vpc_peers_passes(tmp_path):
@@ -250,5 +246,4 @@ def test_vpc_mismatch_is_not_hidden_by_another_doubt_about_its_line(tmp_path):
     new = vpc_site(tmp_path / "new", changed, fir)
 
     assert {finding.code for finding in check_change(old, new, lab=False).unverified} == {None, SUSPENSION}
-    assert rehearse(old, new, lab=False).status == "failed"
-    assert check_change(old, new, lab=False, accept_degraded=True).status == "unverified"
+    assert SUSPENSION in codes_of(rehearse(old, new, lab=False))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import PurePosixPath
 
 from multicast_harness._internal.errors import ScenarioError
@@ -30,8 +30,6 @@ class Rejection:
     reason: str
     responsible: tuple[Culprit, ...]
     consequence: str = "the cluster would not start with the new configuration"
-    is_lost_redundancy: bool = False
-    """Whether ``--accept-degraded`` accepts the fault, as an exception."""
 
     @classmethod
     def at(cls, title: str, reason: str, file: str, line: int) -> Rejection:
@@ -97,8 +95,7 @@ def line_rejections(findings: Sequence[object]) -> Iterator[Rejection]:
     """Yield the findings about settings that cannot work."""
     for finding in findings:
         if isinstance(finding, FaultyLine):
-            fault = Rejection.at("Faulty setting", finding.reason, finding.file, finding.line)
-            yield replace(fault, is_lost_redundancy=finding.is_lost_redundancy)
+            yield Rejection.at("Faulty setting", finding.reason, finding.file, finding.line)
 
 
 def _invalid_lines(name: str, blame: Blame) -> tuple[Culprit, ...]:

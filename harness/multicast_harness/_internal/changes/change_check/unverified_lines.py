@@ -25,8 +25,7 @@ def responsible_places(
     for comparison in comparisons:
         culprits += comparison.responsible
     for rejection in rejections:
-        if not rejection.is_lost_redundancy:  # Accepting it must not hide other findings for its line.
-            culprits += rejection.responsible
+        culprits += rejection.responsible
     if cluster is not None:
         culprits += cluster.responsible
     places = {(culprit.file, culprit.line) for culprit in culprits}

@@ -19,7 +19,7 @@ from multicast_harness._internal.site.port_index import untagged_vlan
 from multicast_harness._internal.site.port_trees import port_tree, switch_protocol
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.tree_settings import Edge
-from ..line_diff import EndangeredNeed, FaultyLine, Unverified
+from ..line_diff import EndangeredNeed, Unverified
 from .change import SwitchChange
 from .fabric import is_enabled
 from .link_aggregation import VPC_PLATFORM
@@ -121,6 +121,4 @@ def _describe_mismatch(switch: SwitchChange, name: str, title: str, *, has_peer:
     finding = switch.unverified(changes, reason, is_lost_redundancy=is_leg and has_peer and is_graceful)[0]
     # A replica does not suspend a leg, so no lab resolves the doubt.
     finding = replace(finding, code=AssumptionCode.MLAG_SUSPENSION, remedy=remedy, needs_input=True)
-    if finding.is_lost_redundancy:
-        return FaultyLine(**asdict(finding))
     return EndangeredNeed(**asdict(finding)) if has_peer else finding
