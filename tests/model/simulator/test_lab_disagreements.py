@@ -424,3 +424,21 @@ def test_quorum_device_needs_the_later_packets_of_its_connection(states, status)
     network = one_switch(third=f"firewall: {{iptables: [{rules}]}}")
     traffic = "ring: {corosync: [n2, n3], transport: udpu, quorum_device: {on: n1}}"
     assert verdict_of(network, traffic, "cluster: ring, at: 20s, device_vote: all").status is status
+
+
+@pytest.mark.parametrize(
+    ("match", "is_assumed"), [("-m length --length 1000:65535", True), ("-p udp", False)]
+)
+def test_firewall_that_drops_only_large_knet_packets_is_an_assumption(match, is_assumed):
+    network = one_switch(third=f"firewall: {{iptables: ['-A OUTPUT {match} -j DROP']}}")
+    plan = plan_of(network, "ring: {corosync: all, transport: knet}", "cluster: ring, at: 9s, ring: whole")
+    assert any(item.code is AssumptionCode.FIREWALL_RULE for item in plan.assumptions) is is_assumed
+
+
+@pytest.mark.parametrize(("transport", "is_assumed"), [("udp, ttl: 2", True), ("udpu", False)])
+def test_multicast_cluster_across_a_router_is_an_assumption(transport, is_assumed):
+    traffic = f"ring: {{corosync: [n1, n2], transport: {transport}}}"
+    verdict = verdict_of(
+        NARROWING_ROUTER.replace("1300", "1500"), traffic, "cluster: ring, at: 9s, ring: whole"
+    )
+    assert any(item.code is AssumptionCode.ROUTER_FORWARDING for item in verdict.assumptions) is is_assumed

@@ -10,7 +10,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, 
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.devices import AclEntry
-from .delivery import Connection
+from .delivery import CLIENT_PORT, Connection
 
 _HOPS, _SMALL_PACKET = 64, 100
 
@@ -49,7 +49,7 @@ def describe_packet(packet: Packet) -> str:
     name = {TCP: "TCP", UDP: "UDP"}.get(packet.protocol)
     if name is None:
         return f"IP protocol {packet.protocol}"
-    if packet.state is State.ESTABLISHED:
+    if packet.state is State.ESTABLISHED and packet.source_port != CLIENT_PORT:
         return f"replies from {name} port {packet.source_port}"
     return f"{name} port {packet.destination_port}"
 

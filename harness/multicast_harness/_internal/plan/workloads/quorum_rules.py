@@ -134,7 +134,7 @@ def find_block(
                 interface="lo" if sender.owner == receiver.owner else host.interface,
                 state=state,
             )
-            rule = _dropping_rule(plan, host, direction, packet)
+            rule = dropping_rule(plan, host, direction, packet)
             if rule:
                 return FirewallBlock(host=host.owner, rule=rule)
             if rule is None:
@@ -147,7 +147,7 @@ def _port(cluster: PlanCorosync) -> int:
     return cluster.quorum.device.port
 
 
-def _dropping_rule(plan: Plan, host: PlanHost, direction: Direction, packet: Packet) -> str | None:
+def dropping_rule(plan: Plan, host: PlanHost, direction: Direction, packet: Packet) -> str | None:
     """Return the rule that drops a packet, an empty string if it passes, or None if that is uncertain."""
     addresses: list[OwnAddress] = [plan.address_of(host)]
     if host.address6 is not None:
