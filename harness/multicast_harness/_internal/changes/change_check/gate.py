@@ -31,6 +31,7 @@ from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
 from .cluster_needs.guests import guest_rejections
 from .cluster_needs.known_paths import with_known_paths
+from .cluster_needs.old_token import fencing_doubts, may_have_old_token
 from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
@@ -48,7 +49,6 @@ from .needs_check import NeedOptions, check_needs
 from .network_assumptions import draft_in_vlan, network_assumptions
 from .network_models import SimulatedNetwork
 from .networks import Networks
-from .old_token import fencing_doubts, may_have_old_token
 from .pairing import pair_devices, with_current_cards
 from .rejections import (
     Rejection,

@@ -25,8 +25,8 @@ from ..needs.lost_multicast import with_lost_multicast
 from ..needs.reloading import reload_rejection
 from ..needs.running_state import with_listed_interfaces
 from ..needs.state import SiteState, cluster_nodes
+from .cluster_needs.old_token import for_old_release, may_have_old_token, with_old_token
 from .line_diff import Downtime, EndangeredNeed, Unverified
-from .old_token import for_old_release, may_have_old_token, with_old_token
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

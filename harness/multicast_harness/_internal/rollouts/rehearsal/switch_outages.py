@@ -6,12 +6,12 @@ import math
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.changes.change_check.old_token import (
+from multicast_harness._internal.changes.change_check.cluster_needs.old_token import (
     for_old_release,
     may_have_old_token,
     with_old_token,
 )
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.end_state.limits import root_timers_assumption
 from multicast_harness._internal.changes.needs.state import SiteState

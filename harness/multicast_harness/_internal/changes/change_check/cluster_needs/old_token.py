@@ -7,12 +7,12 @@ from dataclasses import replace
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
-from ..needs.state import SiteState
-from .comparison import NetworkComparison, compare
-from .line_diff import Downtime, Unverified
+from ..comparison import NetworkComparison, compare
+from ..line_diff import Downtime, Unverified
 
 
 def may_have_old_token(site: Site, *states: SiteState) -> bool:
