@@ -69,8 +69,10 @@ def parse_boot_scripts(text: str) -> dict[_Place, set[Subject]]:
 def _read(ask: Ask, patterns: Iterable[str]) -> dict[str, str]:
     """Return the texts of the matching files that could be read completely."""
     requests = [read_request(pattern) for pattern in patterns]
+    if not requests:
+        return {}
     texts = {}
-    for reply in ask(requests) if requests else ():
+    for reply in ask(requests):
         for path, file in reply.get("files", {}).items():
             if file["status"] == "ok":
                 texts[path] = file.get("text", "")

@@ -35,12 +35,14 @@ def remove_hooks(files: PlannedFiles, host: str, live: KernelCommand) -> None:
     for member in host_network_files(files, host):
         hooks = _hooks(files, member)
         faulty = [hook for hook in hooks if not hook.is_teardown and any(map(live.reverts, hook.commands))]
+        if not faulty:
+            continue
         for hook in faulty:
             if not is_covered(hook, [live]):
                 raise NoPatchError(
                     f"line {hook.number} of {member.name} has other commands, so change it manually"
                 )
-        for hook in reversed(hooks) if faulty else ():
+        for hook in reversed(hooks):
             if is_covered(hook, [live]):
                 _remove(files, host, member, hook)
 
@@ -64,7 +66,9 @@ def override_dropping_hooks(files: PlannedFiles, host: str, argv: Argv, *, is_sa
     for member in host_network_files(files, host):
         hooks = _hooks(files, member)
         for hook in reversed(hooks):
-            for dropping in () if hook.is_teardown else filter(insertion.bypasses, hook.commands):
+            if hook.is_teardown:
+                continue
+            for dropping in filter(insertion.bypasses, hook.commands):
                 overlaps, accepts_all = _compare(files, host, dropping, insertion)
                 if overlaps and accepts_all and _is_removable(hook, hooks, files.text(member)):
                     _remove(files, host, member, hook)

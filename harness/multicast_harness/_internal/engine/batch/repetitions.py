@@ -14,6 +14,7 @@ from multicast_harness._internal.analysis.verdicts.races.random_outcomes import 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.model import Cast, Plan
+from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 from ..runner.backends import MODEL
 from ..runner.outcome import Outcome
 from ..runner.predict import Prediction, predict
@@ -57,9 +58,7 @@ def repetition_assumptions(plan: Plan, batch: Batch) -> tuple[Assumption, ...]:
 
 
 def _depends_on_snooping(plan: Plan) -> bool:
-    streams = list(plan.streams)
-    for tool in plan.tools:
-        streams += tool.answers()
+    streams = (*plan.streams, *all_reply_streams(plan))
     has_multicast = any(stream.cast is Cast.MULTICAST for stream in streams)
     return has_multicast and any(config.snooping for _, config in snooping_configurations(plan))
 

@@ -207,7 +207,9 @@ def _untested_commands(state: SiteState) -> Iterator[Unverified]:
     """Yield the live commands whose effect only a lab shows, unless the state is that of a rehearsal."""
     reason = "the model does not evaluate this command; use mcast rehearse"
     for host in state.hosts.values():
-        for file in () if host.recorded.faults else host.files:
+        if host.recorded.faults:
+            continue
+        for file in host.files:
             for number, command in enumerate(file.commands, 1):
                 if is_unmodelled(command):
                     yield Unverified(file=file.name, line=number, text=str(command), reason=reason)

@@ -141,7 +141,9 @@ def _flows(state: SiteState, host: Host, trace: RouteSource) -> Iterator[tuple[H
             packet = replace(route.packet, interface=name)
             yield HostFlow(direction, packet, own, is_bridged=not names), need.title
         group = route.packet.destination
-        for address in host.addresses if group.is_multicast else ():
+        if not group.is_multicast:
+            continue
+        for address in host.addresses:
             if address.interface in names and address.value.version == group.version:
                 for message in membership_messages(address, group, (route.packet.source, IPv4Address(0))):
                     yield HostFlow(*message, own), need.title

@@ -86,8 +86,10 @@ class _HostChange:
     def _ban_lines(self) -> set[tuple[str, int]]:
         """Return the file and the line of each old rule in the chains of fail2ban."""
         files = self._old.firewalls.get(self._name)
+        if not files:
+            return set()
         lines: set[tuple[str, int]] = set()
-        for table in files.tables if files else ():
+        for table in files.tables:
             for name, chain in table.chains.items():
                 if Manager.FAIL2BAN.owns_any([name]):
                     lines.update((table.source, table.rules[rule.line - 1].line) for rule in chain.rules)
