@@ -32,13 +32,11 @@ def alternatives_tester(given: int | None, *, strict: bool, no_cache: bool) -> C
     from multicast_harness._internal.engine.batch.alternatives import with_alternatives  # noqa: PLC0415  slow to import
     from multicast_harness._internal.engine.batch.cache import Cache  # noqa: PLC0415
     from multicast_harness._internal.engine.batch.coordinator import Batch  # noqa: PLC0415
-    from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415
 
     batch = Batch(cache=None if no_cache else Cache())
     limit = alternatives_limit(given, strict=strict)
+    if not strict:
+        return lambda outcome: with_alternatives(outcome, limit, batch)
+    from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  only strict mode needs it
 
-    def revise(outcome: Outcome) -> Outcome:
-        revised = with_alternatives(outcome, limit, batch)
-        return with_repetitions(revised, batch) if strict else revised
-
-    return revise
+    return lambda outcome: with_repetitions(with_alternatives(outcome, limit, batch), batch)
