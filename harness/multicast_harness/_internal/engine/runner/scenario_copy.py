@@ -91,6 +91,7 @@ def _values(*nodes: Any, key: str | None = None) -> Iterator[Any]:
 def _redacted_parts(text: str, scalars: list[yaml.ScalarToken], hidden: dict[int, str]) -> Iterator[str]:
     position = 0
     for scalar in scalars:
+        assert scalar.start_mark and scalar.end_mark, "the scanner records the position of every token"
         start, end = scalar.start_mark.index, scalar.end_mark.index
         yield _COMMENT.sub(_redacted_comment, text[position:start])
         value = hidden[end] if end in hidden else _redacted_configuration(scalar.value)
