@@ -120,10 +120,11 @@ def _draw_quorum(draft: Draft) -> Section:
         return {"two_node": "on"} | draft.pick({"wait_for_all": ON_OFF})
     if draft.likely(0.12) and not draft.has_ipv6:
         draft.network["nodes"]["arbiter"] = {"on": "sw1"}
-        device = {"on": "arbiter", "algorithm": "lms"}
         choices = {"tie_breaker": ("highest", host), "port": (5410,), "votes": (len(draft.hosts) - 1,)}
         choices |= {"timeout": ("4s",), "sync_timeout": ("8s",)}
-        return {"quorum_device": device | draft.pick(choices, 0.6)}
+        device = draft.pick(choices, 0.6)
+        algorithm = "lms" if "votes" in device else "ffsplit"  # ffsplit always has one vote
+        return {"quorum_device": {"on": "arbiter", "algorithm": algorithm} | device}
     options = (
         {"wait_for_all": "on"},
         {"last_man_standing": "on", "last_man_standing_window": "2s"},

@@ -16,6 +16,7 @@ NARROWING_ROUTER = (
     "switches: {a: {profile: class-d}, b: {profile: class-d}}, nodes: {n1: {on: a}, n2: {on: b}}, "
     "routers: {r1: {nics: {eth0: {on: a}, eth1: {on: b, mtu: 1300}}, routes: on}}"
 )
+ROUTER = NARROWING_ROUTER.replace("1300", "1500")
 
 
 def one_switch(switch="profile: class-d", third=""):
@@ -426,19 +427,59 @@ def test_quorum_device_needs_the_later_packets_of_its_connection(states, status)
     assert verdict_of(network, traffic, "cluster: ring, at: 20s, device_vote: all").status is status
 
 
+def has_code(item, code):
+    return any(assumption.code is code for assumption in item.assumptions)
+
+
+@pytest.mark.parametrize("chain", ["INPUT", "OUTPUT", "FORWARD"])
 @pytest.mark.parametrize(
-    ("match", "is_assumed"), [("-m length --length 1000:65535", True), ("-p udp", False)]
+    ("rule", "is_assumed"),
+    [
+        ("-m length --length 1000:65535 -j REJECT", True),
+        ("-m length --length 1000:65535 -j DROP", False),
+        ("-p udp -j REJECT", False),
+    ],
 )
-def test_firewall_that_drops_only_large_knet_packets_is_an_assumption(match, is_assumed):
-    network = one_switch(third=f"firewall: {{iptables: ['-A OUTPUT {match} -j DROP']}}")
-    plan = plan_of(network, "ring: {corosync: all, transport: knet}", "cluster: ring, at: 9s, ring: whole")
-    assert any(item.code is AssumptionCode.FIREWALL_RULE for item in plan.assumptions) is is_assumed
+def test_firewall_that_rejects_only_large_knet_packets_is_an_assumption(chain, rule, is_assumed):
+    network, timeline = one_switch(third=f"firewall: {{iptables: ['-A {chain} {rule}']}}"), ""
+    if chain == "FORWARD":
+        network, timeline = ROUTER, router_step(rule)
+    traffic = "ring: {corosync: all, transport: knet}"
+    plan = plan_of(network, traffic, "cluster: ring, at: 9s, ring: whole", timeline)
+    assert has_code(plan, AssumptionCode.FIREWALL_RULE) is is_assumed
 
 
-@pytest.mark.parametrize(("transport", "is_assumed"), [("udp, ttl: 2", True), ("udpu", False)])
-def test_multicast_cluster_across_a_router_is_an_assumption(transport, is_assumed):
-    traffic = f"ring: {{corosync: [n1, n2], transport: {transport}}}"
-    verdict = verdict_of(
-        NARROWING_ROUTER.replace("1300", "1500"), traffic, "cluster: ring, at: 9s, ring: whole"
-    )
-    assert any(item.code is AssumptionCode.ROUTER_FORWARDING for item in verdict.assumptions) is is_assumed
+def router_step(rule):
+    return f"{{at: 1s, linux: {{node: r1, commands: ['iptables -A FORWARD {rule}']}}}}"
+
+
+@pytest.mark.parametrize(("port", "is_assumed"), [(5403, True), (22, False)])
+def test_router_rule_for_the_tcp_port_of_qnetd_is_an_assumption(port, is_assumed):
+    network = ROUTER.replace("n1: {on: a}", "n1: {on: a}, n3: {on: a}")
+    traffic = "ring: {corosync: [n1, n3], transport: udpu, quorum_device: {on: n2}}"
+    timeline = router_step(f"-p tcp --dport {port} -j DROP")
+    plan = plan_of(network, traffic, "cluster: ring, at: 20s, device_vote: all", timeline)
+    assert has_code(plan, AssumptionCode.QUORUM_DEVICE) is is_assumed
+
+
+@pytest.mark.parametrize(("split_at", "subjects"), [("0s", ["device-order"]), ("10s", [])])
+def test_vote_of_a_cluster_that_starts_split_is_an_assumption(split_at, subjects):
+    traffic = "ring: {corosync: [n1, n2], transport: udpu, quorum_device: {on: n3, algorithm: lms}}"
+    timeline = f"{{at: {split_at}, partition: {{between: [n1, n2]}}}}"
+    verdict = verdict_of(one_switch(), traffic, "cluster: ring, at: 49s, quorate: [n1]", timeline)
+    assert parameters_of(verdict, AssumptionCode.BUILT_IN_PROGRAM, "subject") == subjects
+
+
+@pytest.mark.parametrize(
+    ("start", "end", "until", "rings", "subjects"),
+    [
+        ("link_down", "link_up", "21s", "0", ["short-outage"]),
+        ("pause", "resume", "21s", "0", []),
+        ("pause", "resume", "22.8s", "{at_least: 1}", ["short-outage"]),
+        ("pause", "resume", "25s", "{at_least: 1}", []),
+    ],
+)
+def test_outage_near_the_token_timeout_is_an_assumption_for_either_result(start, end, until, rings, subjects):
+    timeline = f"{{at: 20s, {start}: n3}}, {{at: {until}, {end}: n3}}"
+    expectation = f"cluster: ring, at: 45s, since: 15s, new_rings: {rings}"
+    assert races(verdict_of(one_switch(), CLUSTER, expectation, timeline)) == subjects

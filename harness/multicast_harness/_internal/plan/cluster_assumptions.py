@@ -11,7 +11,7 @@ from itertools import permutations
 
 from ..assumptions import Assumption, AssumptionCode, AssumptionKind
 from ..net.protocols.firewall.frames import udp_packet
-from ..net.protocols.firewall.packet import Direction
+from ..net.protocols.firewall.packet import State
 from ..scenario.cluster_config.audit import audit
 from ..scenario.cluster_config.cmap import literal_address
 from ..scenario.cluster_config.gaps import SECOND_LINK, Audit, Gap, quote
@@ -21,8 +21,8 @@ from ..scenario.sections.tools import CorosyncSettings, CorosyncUse
 from ..scenario.source import FilePosition, Mapping, Node, Scalar
 from ..site.cluster import Transport
 from ..site.corosync_keys import ONLY_KNET
+from .path_firewalls import PathFirewalls
 from .resolve.names import Loc
-from .topology.next_hops import NextHops
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.implementations import Made
 from .types.model import ActionKind, Plan
@@ -30,7 +30,6 @@ from .types.multicast_paths import find_domains
 from .types.outages import find_pauses
 from .types.partitions import Partition
 from .workloads.corosync import PlanCorosync
-from .workloads.quorum_rules import dropping_rule
 
 _DEFAULT_KNET = "no transport is set, so knet is assumed, as in corosync 3 (corosync 2 would use multicast)"
 _DEFAULT_UDP = (
@@ -45,10 +44,9 @@ _OTHER_INTERFACE = (
     "corosync receives broadcasts on every interface of a node, but the model delivers them only to the "
     "interface of the ring"
 )
-_ROUTED = "the installed corosync can form other rings than the model if a router forwards its multicast"
 _REJECTED_PROBES = (
-    "the firewall of {node} drops large outgoing packets, and the installed kronosnet can then take its "
-    "links down"
+    "the firewall on {host} rejects large packets, and the installed kronosnet takes a link down whenever it "
+    "receives the ICMP error"
 )
 _PING_BYTES, _HOPS = 108, 64
 _SHARED_SOCKET = (
@@ -164,36 +162,27 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
         yield from _shared_socket(common, tool, plan)
     if tool.broadcast and _reaches_other_interface(tool, plan):
         yield _unless_installed(common.at_key("broadcast", _OTHER_INTERFACE), tool)
-    if tool.transport.needs_multicast and plan.routes and _spans_router(tool, plan):
-        routed = common.at_key("transport", _ROUTED, AssumptionCode.ROUTER_FORWARDING)
-        yield _when(AssumptionCondition.PREDICTED, routed, tool)
-    for node in dict.fromkeys(_nodes_that_drop_probes(tool, plan)):
-        reason = _REJECTED_PROBES.format(node=node)
+    for host in dict.fromkeys(_hosts_that_reject_probes(tool, plan)):
+        reason = _REJECTED_PROBES.format(host=host)
         yield _unless_installed(common.at_key("transport", reason, AssumptionCode.FIREWALL_RULE), tool)
 
 
-def _spans_router(tool: PlanCorosync, plan: Plan) -> bool:
-    first, *others = map(plan.host, tool.endpoints(tool.knet.links[0]))
-    next_hops = NextHops(plan.hosts, plan.links)
-    return any(next_hops.over(first.switch, other.switch) is not None for other in others)
-
-
-def _nodes_that_drop_probes(tool: PlanCorosync, plan: Plan) -> Iterator[str]:
-    """Yield the nodes whose firewall passes kronosnet's outgoing pings, but not its path MTU probes."""
-    if tool.transport is not Transport.KNET:
+def _hosts_that_reject_probes(tool: PlanCorosync, plan: Plan) -> Iterator[str]:
+    """Yield each node or router whose firewall passes kronosnet's pings, but rejects its path MTU probes."""
+    if tool.transport is not Transport.KNET or not any(host.firewall or host.forwards for host in plan.hosts):
         return
+    firewalls = PathFirewalls(plan)
     for link in tool.knet.links:
-        hosts = [plan.host(name) for name in tool.endpoints(link)]
-        for index, host in enumerate(hosts):
-            if not host.firewall:
-                continue
-            ends = host.unicast_for(tool.group), hosts[index - 1].unicast_for(tool.group)
-            port = link.port or tool.port + link.number
+        port = link.port or tool.port + link.number
+        for sender, receiver in permutations(map(plan.host, tool.endpoints(link)), 2):
+            ends = sender.unicast_for(tool.group), receiver.unicast_for(tool.group)
             ping = udp_packet(*ends, port, _HOPS, (_PING_BYTES,), source_port=port)
-            ping = replace(ping, interface=host.interface)
-            drops_probe = dropping_rule(plan, host, Direction.OUT, replace(ping, size=host.mtu))
-            if drops_probe and not dropping_rule(plan, host, Direction.OUT, ping):
-                yield host.owner
+            ping = replace(ping, state=State.ESTABLISHED)
+            pings = firewalls.verdicts(sender, receiver, ping)
+            probes = firewalls.verdicts(sender, receiver, replace(ping, size=sender.mtu))
+            for (host, small), (_, large) in zip(pings, probes, strict=True):
+                if small.passes and not large.passes and large.rule is not None and large.rule.rejects:
+                    yield host
 
 
 def _reaches_other_interface(tool: PlanCorosync, plan: Plan) -> bool:

@@ -276,7 +276,8 @@ def _queriers(network: Network) -> Iterator[PlanWarning]:
     for section, hosts in sections:
         for name, host in hosts.items():
             loc = ("network", section, name)
-            if host.querier and "mld_querier" not in host.model_fields_set:
+            parts = (host, *(host.nics or {}).values())
+            if host.querier and not any("mld_querier" in part.model_fields_set for part in parts):
                 yield loc, f'{name} sends only IGMP queries, but {_ONLY_6}; for MLD, set "mld_querier: on"'
     for name, nodes in network.nodes.items():
         if nodes.igmp_version is not None and nodes.mld_version is None:

@@ -37,13 +37,15 @@ def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
     for condition, plan in _variations(outcome.plan):
         if not any(map(_is_undoubted_pass, verdicts)):
             break
+        problem = f"is not met {condition}"
         try:
             failures = batch.answer(_failures_of, plan)
         except HarnessError:  # for example, this repetition reaches a limit of the model
             failures = (True,) * len(verdicts)
+            problem = f"cannot be predicted {condition}"
         for index, verdict in enumerate(verdicts):
             if failures[index] and _is_undoubted_pass(verdict):
-                assumptions = (*verdict.assumptions, _assumption(verdict, condition))
+                assumptions = (*verdict.assumptions, _assumption(verdict, problem))
                 verdicts[index] = replace(verdict, assumptions=assumptions)
     return replace(outcome, verdicts=tuple(verdicts))
 
@@ -84,11 +86,11 @@ def _failures_of(prediction: Prediction) -> tuple[bool, ...]:
     return tuple(verdict.status is Status.FAILED for verdict in prediction.outcome.verdicts)
 
 
-def _assumption(verdict: Verdict, condition: str) -> Assumption:
+def _assumption(verdict: Verdict, problem: str) -> Assumption:
     where = verdict.expectation.where
     return AssumptionCode.RANDOM_OUTCOME.assumption(
         file=str(where.file),
         line=where.line,
-        reason=f"this expectation is not met {condition}, so a real network may not meet it either",
+        reason=f"this expectation {problem}, so a real network may not meet it",
         cause="repetition",
     )

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from ipaddress import IPv6Interface
 
-from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
 from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet, State
-from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError, UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet, State
 from multicast_harness._internal.net.protocols.quorum.config import DeviceConfig, QuorumConfig
 from multicast_harness._internal.site.cluster import QuorumDevice, QuorumOptions
+from ..path_firewalls import host_verdict
 from ..topology.next_hops import Routes
 from ..types.model import Plan, PlanHost
 from ..types.tools import PlanTool
@@ -111,54 +110,45 @@ def find_block(
     """
     if not any(host.firewall for host in plan.hosts):
         return None
+    uncertain = None
+    for sender, receiver, packet in connection_packets(plan, cluster, node, protocol):
+        for host, direction in ((sender, Direction.OUT), (receiver, Direction.IN)):
+            interface = "lo" if sender.owner == receiver.owner else host.interface
+            verdict = host_verdict(plan, host, direction, replace(packet, interface=interface))
+            if not verdict.is_certain:
+                uncertain = FirewallBlock(host=host.owner, rule="")
+            elif not verdict.passes:
+                return FirewallBlock(host=host.owner, rule=verdict.by)
+    return uncertain
+
+
+def connection_packets(
+    plan: Plan, cluster: PlanCorosync, node: str, protocol: str
+) -> Iterator[tuple[PlanHost, PlanHost, Packet]]:
+    """Yield the first three packets of a node's connection to qnetd, each with its sender and receiver."""
     client, server = device_interface(plan, cluster, node), plan.host(cluster.qnetd_host)
     ends = (
         (client, _CLIENT_PORT),
         (server, _port(cluster) if protocol == "tcp" else device_port(plan.tools, cluster)),
     )
-    uncertain = None
     for ((sender, source_port), (receiver, port)), state in (
         (ends, State.NEW),
         (ends[::-1], State.ESTABLISHED),
         (ends, State.ESTABLISHED),
     ):
-        for host, direction in ((sender, Direction.OUT), (receiver, Direction.IN)):
-            packet = Packet(
-                protocol=PROTOCOLS[protocol],
-                source=sender.unicast_for(cluster.group),
-                destination=receiver.unicast_for(cluster.group),
-                source_port=source_port,
-                destination_port=port,
-                hops=64,
-                size=_PACKET_BYTES,
-                interface="lo" if sender.owner == receiver.owner else host.interface,
-                state=state,
-            )
-            rule = dropping_rule(plan, host, direction, packet)
-            if rule:
-                return FirewallBlock(host=host.owner, rule=rule)
-            if rule is None:
-                uncertain = FirewallBlock(host=host.owner, rule="")
-    return uncertain
+        packet = Packet(
+            protocol=PROTOCOLS[protocol],
+            source=sender.unicast_for(cluster.group),
+            destination=receiver.unicast_for(cluster.group),
+            source_port=source_port,
+            destination_port=port,
+            hops=64,
+            size=_PACKET_BYTES,
+            state=state,
+        )
+        yield sender, receiver, packet
 
 
 def _port(cluster: PlanCorosync) -> int:
     assert cluster.quorum.device is not None
     return cluster.quorum.device.port
-
-
-def dropping_rule(plan: Plan, host: PlanHost, direction: Direction, packet: Packet) -> str | None:
-    """Return the rule that drops a packet, an empty string if it passes, or None if that is uncertain."""
-    addresses: list[OwnAddress] = [plan.address_of(host)]
-    if host.address6 is not None:
-        addresses.append(IPv6Interface((host.address6, plan.prefix_length6)))
-    try:
-        firewall = HostFirewall.of(host.firewall, addresses)
-        if firewall is None:
-            return ""
-        verdict = firewall.evaluate(direction, packet)
-    except (TooManyRulesError, UnsupportedRuleError):
-        return None
-    if not verdict.is_certain:
-        return None
-    return "" if verdict.passes else verdict.by

@@ -15,6 +15,7 @@ from itertools import pairwise, product
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.net.protocols.quorum.qdevice import START_AFTER_S
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import ActionKind, Expectation, ExpectCluster
 from multicast_harness._internal.plan.types.tools import PlanTool
@@ -39,6 +40,8 @@ _SAFE_OUTAGE_TOKENS = 0.6
 """The outage that a ring survives at any phase of the token's retransmissions, in token timeouts."""
 _SAFE_KNET_OUTAGE_TOKENS = 0.2
 """The corresponding outage for kronosnet, where one lost ping can take a link down."""
+_CARRIER_DELAY_S = 1.0
+"""The time by which Linux can delay a carrier event or repeat an ARP request."""
 _OUTAGE_STARTS = frozenset({ActionKind.LINK_DOWN, ActionKind.SILENCE, ActionKind.PARTITION, ActionKind.PAUSE})
 _OUTAGE_ENDS = frozenset({ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.HEAL, ActionKind.RESUME})
 _REASONS = {
@@ -50,7 +53,9 @@ _REASONS = {
     "before it learns the group can delay their first rings",
     "tracked-token": "a firewall accepts the token only in one conntrack state, which depends on the order "
     "in which the nodes join",
-    "short-outage": "the ring narrowly survives an outage, which depends on the phase of corosync's timers",
+    "short-outage": "the phase of corosync's timers decides whether the ring survives a short outage",
+    "device-order": "the nodes connect to qnetd while the cluster is split, and their order decides which "
+    "partition gets the vote",
     "lossy-link": "random loss decides when corosync loses its token or a link",
     "event-time": "the result changes if corosync reacts slightly sooner or later, or needs further attempts "
     "to merge its rings",
@@ -91,8 +96,10 @@ class ClusterRaces:
             subject = "tracked-token"
         elif clipped(self._lossy_periods(), *window):
             subject = "lossy-link"
-        elif _counts_rings(expectation) and clipped(self._narrowly_survived_outages, *window):
+        elif _counts_rings(expectation) and clipped(self._short_outages, *window):
             subject = "short-outage"
+        elif _depends_on_votes(expectation) and clipped(self._device_order_periods(), *window):
+            subject = "device-order"
         elif self._depends_on_event_times(verdict):
             subject = "event-time"
         else:
@@ -130,6 +137,22 @@ class ClusterRaces:
         start_s = self._cluster.start_s
         if self._cluster.destination is not None and not self._is_whole_at(start_s + self._cluster.token_s):
             yield start_s, start_s + 2 * self._detection_s
+
+    def _device_order_periods(self) -> Iterator[Period]:
+        """Yield the period of a split during which the quorum devices first connect.
+
+        qnetd does not take its vote from a partition in favour of a client that connects later.
+        """
+        if self._cluster.quorum.device is None:
+            return
+        connect_s = self._cluster.start_s + START_AFTER_S
+        whole_s = self._history.plan.duration_s
+        for rings in self._rings:
+            for (formed_s, _), members in rings:
+                if len(members) > 1 and self._is_whole_at(formed_s + self._margin_s):
+                    whole_s = min(whole_s, formed_s)
+        if connect_s < whole_s and not self._is_whole_at(connect_s):
+            yield connect_s, whole_s
 
     def _unstable_periods(self) -> Iterator[Period]:
         """Yield the periods in which a node fails to merge with a peer that it can partly reach.
@@ -200,21 +223,41 @@ class ClusterRaces:
                 yield from_s, until_s + self._detection_s
 
     @cached_property
-    def _narrowly_survived_outages(self) -> list[Period]:
-        """The periods in which an outage of about a token timeout could have broken the ring, but did not."""
+    def _short_outages(self) -> list[Period]:
+        return [*self._narrowly_survived_outages(), *self._narrowly_lost_rings()]
+
+    def _narrowly_lost_rings(self) -> Iterator[Period]:
+        """Yield the periods in which a ring is lost, and forms again at once with the same members."""
+        for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
+            losses_s = self._losses_s[node]
+            for ((previous_s, _), before), ((formed_s, _), members) in pairwise(rings):
+                recent_s = formed_s - self._margin_s
+                is_brief = not _has_time(losses_s, previous_s, recent_s)
+                if members == before and is_brief and _has_time(losses_s, recent_s, formed_s):
+                    yield recent_s, formed_s
+
+    def _narrowly_survived_outages(self) -> Iterator[Period]:
+        """Yield the periods in which an outage of about a token timeout could have broken the ring."""
         token_s, actions = self._cluster.token_s, self._history.plan.actions
         is_knet = self._cluster.transport is Transport.KNET
         safe_s = token_s * (_SAFE_KNET_OUTAGE_TOKENS if is_knet else _SAFE_OUTAGE_TOKENS)
         ends_s = sorted(action.at_s for action in actions if action.kind in _OUTAGE_ENDS)
         losses_s = sorted(event.at_s for event in self._events if isinstance(event, ClusterLost))
-        periods = []
         for action in actions:
             if action.kind not in _OUTAGE_STARTS:
                 continue
             from_s, until_s = action.at_s, action.at_s + token_s + self._margin_s
-            if _has_time(ends_s, from_s + safe_s, until_s) and not _has_time(losses_s, from_s, until_s):
-                periods.append((from_s, until_s))
-        return periods
+            delay_s = _CARRIER_DELAY_S if action.kind is ActionKind.LINK_DOWN else 0.0
+            unsafe_s = from_s + max(safe_s - delay_s, 0.0)
+            if _has_time(ends_s, unsafe_s, until_s) and not _has_time(losses_s, from_s, until_s):
+                yield from_s, until_s
+        if len(self._cluster.knet.links) > 1:
+            return
+        for event in self._events:  # a failover has no step that ends its outage
+            from_s, until_s = event.at_s - token_s, event.at_s + token_s
+            is_link_failure = isinstance(event, ClusterLink) and not event.up
+            if is_link_failure and not _has_time(losses_s, from_s, until_s):
+                yield event.at_s, until_s
 
     def _depends_on_event_times(self, verdict: Verdict) -> bool:
         expectation = verdict.expectation
@@ -315,8 +358,14 @@ def _depends_on_membership(expectation: Expectation) -> bool:
     if not isinstance(expectation, ExpectCluster):
         return False
     rings = (expectation.whole, expectation.members, expectation.new_rings)
+    return any(part is not None for part in rings) or _depends_on_votes(expectation)
+
+
+def _depends_on_votes(expectation: Expectation) -> bool:
+    if not isinstance(expectation, ExpectCluster):
+        return False
     votes = (expectation.quorate, expectation.device_votes, expectation.fenced)
-    return any(part is not None for part in (*rings, *votes))
+    return any(part is not None for part in votes)
 
 
 def _requires_only_split(expectation: Expectation) -> bool:

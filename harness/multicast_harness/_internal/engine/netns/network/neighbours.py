@@ -85,6 +85,22 @@ class StaticNeighbours:
         for name in names:
             if self._plan.host(name).forwards:
                 self._add_neighbours(name, list(self._addressed()))
+        self._add_ipv6_next_hops(names)
+
+    def _add_ipv6_next_hops(self, names: tuple[str, ...]) -> None:
+        """Add an entry for every IPv6 address behind a router, because routers only have a proxy for ARP.
+
+        The token of a multicast cluster and the user's programs need these entries.
+        """
+        if not self._next_hops:
+            return
+        addresses: list[tuple[Address, PlanHost]] = [
+            (host.address6, host) for host in self._plan.hosts if host.address6 is not None
+        ]
+        for owner in dict.fromkeys(self._plan.host(name).owner for name in names):
+            if self._plan.host(owner).address6 is not None:
+                others = [entry for entry in addresses if entry[1].owner != owner]
+                self._add_neighbours(owner, others, only_routed=True)
 
     def _scale_timers(self, names: tuple[str, ...]) -> None:
         for name in names if self._scales_timers and self._dynamic else ():
@@ -112,11 +128,13 @@ class StaticNeighbours:
         )
         return [(address_of(interface, tool), interface) for interface in interfaces]
 
-    def _add_neighbours(self, name: str, neighbours: list[tuple[Address, PlanHost]]) -> None:
+    def _add_neighbours(
+        self, name: str, neighbours: list[tuple[Address, PlanHost]], *, only_routed: bool = False
+    ) -> None:
         """Add permanent neighbour entries to a host.
 
         Each entry is added on the interface through which the neighbour is reached, and uses the MAC address
-        of the next hop.
+        of the next hop. With ``only_routed``, the neighbours on the host's own networks are omitted.
         """
         host = self._plan.host(name)
         by: dict[str, list[tuple[Address, str]]] = {}
@@ -124,7 +142,7 @@ class StaticNeighbours:
             interface = self._routes.interface(host, address)
             neighbour = self._next_hops.neighbour(self._plan.host(interface), other)
             if neighbour.owner == other.owner:
-                if self._dynamic & {host.owner, other.owner}:
+                if only_routed or self._dynamic & {host.owner, other.owner}:
                     continue
                 self._direct.add((interface, address, other.owner))
             by.setdefault(interface, []).append((address, neighbour.mac))

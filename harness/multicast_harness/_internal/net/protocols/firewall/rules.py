@@ -118,6 +118,11 @@ class FirewallRule:
     line: int = field(default=0, compare=False)
 
     @property
+    def rejects(self) -> bool:
+        """Whether the rule answers the packets that it drops with an ICMP error or a TCP reset."""
+        return self.action is Action.DROP and not {"REJECT", "reject"}.isdisjoint(self.remarks)
+
+    @property
     def unsupported(self) -> tuple[str, ...]:
         """The names of the matches and of the action that cannot be evaluated."""
         parts = (*self.unknown_matches, self.unknown_action)

@@ -15,7 +15,7 @@ from .connection import Connection
 
 _RECONNECT_SHARE = 0.45
 """The mean of qdevice's random delay before it reconnects, as a fraction of the poll interval."""
-_START_AFTER_S = 4.0
+START_AFTER_S = 4.0
 """The time for which an incomplete ring must be stable before qdevice starts. Labs use the same delay."""
 _START_UP_S = 0.8
 """The measured time between the start of the real daemon and its first connection attempt."""
@@ -69,7 +69,7 @@ class QDevice:
     def start(self, now: float, *, is_complete: bool) -> None:
         """Schedule the first connection after a ring has been synchronised, unless the daemon is running."""
         if not self._has_started:
-            self._timer_s = now + _START_UP_S + (0.0 if is_complete else _START_AFTER_S)
+            self._timer_s = now + _START_UP_S + (0.0 if is_complete else START_AFTER_S)
 
     def stop(self) -> None:
         """Close the connection."""
