@@ -376,3 +376,13 @@ def test_process_list_distinguishes_a_suspended_daemon_from_one_that_exited(name
     lost = [*joined, down(100, 3), *formed(107, 9, "left: 3", "1 2")]
     case = collected(RunningDaemons(where="n3", names=names), n1=lost, n2=lost, n3=joined)
     assert {"corosync-suspended", "node-crashed"}.intersection(case.keys) == {key}
+
+
+@pytest.mark.parametrize("has_new_ring", [False, True])
+def test_token_loss_is_ongoing_until_a_new_ring_forms(has_new_ring):
+    entries = [(3, "[TOTEM ] A processor failed, forming new configuration.")]
+    entries += [(second, "[TOTEM ] Token has not been received in 7987 ms") for second in range(0, 70, 10)]
+    if has_new_ring:
+        entries.append((61, "[TOTEM ] A new membership (1.9) was formed. Members joined: 2 3"))
+    (incident,) = collected(days=65 / 86400, n1=entries).timeline.incidents
+    assert incident.ongoing is not has_new_ring

@@ -329,10 +329,24 @@ def _to_incident(group: _Group, logs: MergedLogs) -> Incident:
         start_s=faults[0].time_s,
         end_s=max(ends, default=None),
         ongoing=is_repeating
+        or _awaits_token(faults, logs)
         or any(logs.removed.isdisjoint(condition) for condition in group.pending)
         or any(not outage.ended and outage.peer not in logs.removed for outage in group.outages),
         minor=_is_minor(faults, group.outages, logs, is_repeating=is_repeating),
     )
+
+
+def _awaits_token(faults: Sequence[LogEvent], logs: MergedLogs) -> bool:
+    """Return whether the logs end while the nodes still report a lost token, and have formed no new ring."""
+    losses_s = [_time(event) for event in faults if event.kind is K.TOKEN_LOST]
+    warnings_s = [event.last_s or 0 for event in faults if event.kind is K.TOKEN_DELAYED]
+    if not losses_s or not warnings_s:
+        return False
+    lost_s, warned_s = max(losses_s), max(warnings_s)
+    if warned_s <= lost_s or (logs.end_s or 0) - warned_s > _STILL_REPEATING_S:
+        return False
+    rings = (event for event in logs.dated if event.kind in {K.MEMBERSHIP, K.RING_REFORMED})
+    return all((ring.last_s or 0) < lost_s for ring in rings)
 
 
 def _is_series(event: LogEvent) -> bool:
