@@ -92,10 +92,15 @@ def _may_configure(configuration: Configuration, command: KernelCommand) -> bool
 
 
 def _is_reverted_at_boot(argv: Argv, configuration: Configuration) -> bool:
-    """Return whether the files leave the interface of a command down, or may add an entry it deletes."""
+    """Return whether the files omit the interface or the VLAN of a command, or add an entry it deletes."""
     if not inactive_interfaces(configuration, None).isdisjoint(argv):
         return True
     command = parse_kernel_command(argv)
+    if command.subject is Subject.VLAN and "self" in argv and "pvid" not in argv:
+        # The network tool adds such a VLAN together with its interface.
+        links = configuration.device.network.interfaces.values()
+        used = {link.vlan for link in links if link.parent == command.interface}
+        return used.isdisjoint(vlans(command.target) or ())
     for hook in hooks_by_line(configuration).values():
         if command.verb is Verb.DELETE and not hook.is_teardown and any(map(command.reverts, hook.commands)):
             return True

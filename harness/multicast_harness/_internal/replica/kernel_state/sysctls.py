@@ -114,7 +114,7 @@ def _option(recording: Recording, links: Links, key: str, rows: Mapping[str, Row
     sysctl = _parse_sysctl(key, rows[key], links)
     if sysctl is None:
         return None
-    if _is_lowered_host_limit(key, sysctl.value):
+    if _is_lowered_host_limit(key, sysctl.value) and not _has_free_entries(key, rows):
         recording.note(sysctl.row, "this limit applies to the whole machine, so the replica cannot lower it")
     # The scope "default" only affects new interfaces, and "all.forwarding" is another name of ip_forward.
     has_restored_scope = sysctl.scope in {"", "all", *links}
@@ -153,6 +153,15 @@ def _parse_sysctl(key: str, row: Row, links: Links) -> _Sysctl | None:
         value=" ".join(row.words[2:]) or "0",
         row=row,
     )
+
+
+def _has_free_entries(key: str, rows: Mapping[str, Row]) -> bool:
+    """Return whether a key is the size of a connection tracking table that is at most half full."""
+    usage = rows.get("net.netfilter.nf_conntrack_count")
+    if key != "net.netfilter.nf_conntrack_max" or usage is None:
+        return False
+    count, limit = usage.words[-1], rows[key].words[-1]
+    return count.isdecimal() and limit.isdecimal() and 2 * int(count) <= int(limit)
 
 
 def _is_lowered_host_limit(key: str, value: str) -> bool:
