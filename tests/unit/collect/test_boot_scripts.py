@@ -27,6 +27,8 @@ def summarise(files):
         ("for a in 1 2; do /sbin/iptables -A INPUT -s $a -j DROP; done", ["firewall"]),
         ("echo 1 >/proc/sys/net/ipv4/conf/$1/rp_filter\nip r add blackhole 10.0.0.1", ["route", "sysctl"]),
         ("curl -u admin:hunter2 example.org", ["unknown"]),
+        ("ip link set veth101i0 master br0 up", []),
+        ("ip link set veth101i0 mtu 1400", ["link"]),
         ("X=$(other)", ["unknown"]),
         ("$IPT -P INPUT DROP", ["unknown"]),
     ],

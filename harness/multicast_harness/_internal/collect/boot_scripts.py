@@ -16,6 +16,8 @@ from ..site.scripts.startup_lines import parse_startup_file
 from .items import Ask, Item, read_request
 
 BOOT_SCRIPTS = "state/boot-scripts.txt"
+GUEST_INTERFACE = re.compile(r"(?:tap|macvtap|veth|vnet|vif|fw(?:br|ln|pr)|cali|lxc|q(?:br|vb|vo)).*")
+"""Matches the names that hypervisors and container runtimes give to the interfaces of their guests."""
 _HOOK_FILES = ("/etc/network/interfaces", "/etc/network/interfaces.d/*")
 _OTHER_FILES = ("/etc/rc.local", "/etc/network/if-*up.d/*", "/etc/systemd/system/*.service")
 _CRON_FILES = ("/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/root")
@@ -51,7 +53,7 @@ def collect_boot_scripts(ask: Ask) -> Item:
         for command in commands:
             script = scripts.get(command.target, "")
             called = _commands(script) if _SHELL_SCRIPT.match(script) else [command]
-            subjects.update(each.subject for each in called)
+            subjects.update(each.subject for each in called if not _configures_guest(each))
         if number or subjects - {Subject.UNKNOWN}:
             lines.append(" ".join((path, f"{number}:", *sorted(subjects))) + "\n")
     return Item(path=BOOT_SCRIPTS, status="ok", text="".join(lines))
@@ -64,6 +66,12 @@ def parse_boot_scripts(text: str) -> dict[_Place, set[Subject]]:
     for path, number, words in _SUMMARY.findall(text):
         summary[path, int(number)] = {known.get(word, Subject.UNKNOWN) for word in words.split()}
     return summary
+
+
+def _configures_guest(command: KernelCommand) -> bool:
+    """Return whether a command only changes the port of a guest. Its MTU would also affect the bridge."""
+    is_port_setting = command.subject in {Subject.LINK, Subject.VLAN} and "mtu" not in command.settings
+    return is_port_setting and GUEST_INTERFACE.fullmatch(command.interface) is not None
 
 
 def _read(ask: Ask, patterns: Iterable[str]) -> dict[str, str]:

@@ -7,13 +7,11 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from .boot_scripts import collect_boot_scripts
+from .boot_scripts import GUEST_INTERFACE, collect_boot_scripts
 from .items import Ask, Command, Item, file_items, read_request, run_commands
 from .node import Node
 from .state import collect_sysctls
 
-GUEST_INTERFACE = re.compile(r"(?:tap|macvtap|veth|vnet|vif|fw(?:br|ln|pr)|cali|lxc|q(?:br|vb|vo)).*")
-"""Matches the names that hypervisors and container runtimes give to the interfaces of their guests."""
 _RELEVANT_ENTRY = re.compile(rf" (?:static|permanent)\b| dev {GUEST_INTERFACE.pattern}")
 _MAX_INTERFACES = 48
 _FILES = (

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
+from ..net.protocols.firewall.rules import Action
 from ..plan.types.devices import FirewallCommand
 from ..site.firewall import Table
 from ..site.scripts.startup_lines import is_sysctl_file
@@ -22,6 +23,7 @@ from .file_parser import digest_of
 from .live_commands import LIVE_FIREWALL, LIVE_NETWORK, with_inserted_rule
 from .load import Site
 from .outputs.firewall.nft_scripts import FLUSH_RULESET, INCLUDE
+from .unsaved_rules import unsaved_rules
 
 _SHARED_FOLDER, _NODE_FOLDER = "/etc/pve/", "/etc/pve/local/"
 _SHARED_PATH_BY_LOCAL = {
@@ -77,6 +79,54 @@ def _is_only_saved(old_file: Member, file: Member, live_files: Iterable[Member])
         if (live.host, live.path) == (file.host, LIVE_FIREWALL):
             return saves_live_rules(file.path, old_file.text(), file.text(), live.text().splitlines())
     return False
+
+
+def discarded_rules(
+    site: Site, file: Member, edited: Member | None = None
+) -> Iterator[tuple[str, int, Action]]:
+    """Yield the listing, the line and the action of each running rule that a reload of a file discards.
+
+    The rules that an ``edited`` version of the file contains are omitted.
+    """
+    if file.path not in _LISTINGS or file.path in UFW_FILES.values():
+        return
+    is_flushed = _flushes_ruleset(edited or file)
+    listing = _find_listing(site, file.host, _LISTINGS[file.path])
+    if listing is None:
+        return
+    saved = _tables(site, replace(file, command=listing.command, kind=listing.kind))
+    loaded = _tables(site, replace(edited or file, command=listing.command, kind=listing.kind))
+    for table in _tables(site, listing):
+        if is_flushed or any(table.key == other.key for other in (*saved, *loaded)):
+            for rule in unsaved_rules(table, saved, loaded):
+                yield listing.name, table.rules[rule.line - 1].line, rule.action
+
+
+def rules_lost_in_reload(old: Site, new: Site) -> Iterator[tuple[str, int, str]]:
+    """Yield the listing, the line and a description of the first unsaved rule that each reload discards.
+
+    The loss of a rule that only drops or logs packets cannot interrupt any traffic.
+    """
+    old_files = {(file.host, file.path): file for file in old.edited_rule_files}
+    for file in new.edited_rule_files:
+        old_file = old_files.get((file.host, file.path))
+        if old_file is None or _is_only_saved(old_file, file, new.live_commands) or include_line(file):
+            continue
+        unsaved = discarded_rules(old, old_file, file)
+        places = {
+            (name, line) for name, line, action in unsaved if action not in {Action.DROP, Action.NOTHING}
+        }
+        if places:
+            others = f" and {len(places) - 1} more" if len(places) > 1 else ""
+            problem = f"reloading {file.path} on {file.host} discards this unsaved rule{others}"
+            yield *min(places), f"{problem}; add the rules that are still needed to that file"
+
+
+def include_line(file: Member) -> int:
+    """Return the number of the first line of an nft script that includes other files, or else 0."""
+    if not _LISTINGS.get(file.path, "").startswith("nft"):
+        return 0
+    return next((number for number, line in enumerate(file.text().splitlines(), 1) if INCLUDE.match(line)), 0)
 
 
 def _listing_command(command: str) -> str:

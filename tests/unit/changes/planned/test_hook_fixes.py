@@ -4,7 +4,7 @@ import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
+from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, LIVE_NETWORK
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
 from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
@@ -25,11 +25,11 @@ DELETE = "ip neighbour delete 10.0.0.1 dev eno1"
 
 def plan(folder, hook, command, files=None):
     texts = {
-        **(files or {}),
         INTERFACES: f"{FILE} post-up {hook}\n",
         "/etc/iptables/rules.v4": RULES,
         "iptables-save -c": RULES,
         "ip neigh show": f"{ENTRY} PERMANENT\n",
+        **(files or {}),
     }
     site = load_site([str(write_site(folder, [(1, 2), (3,)], {3: texts}))])
     return apply_change(SiteChange(edits=(HostCommands(device="n3", commands=(command,)),)), site)
@@ -238,3 +238,61 @@ def test_runbook_takes_the_undo_command_from_the_archive(tmp_path, listing, text
 def test_address_is_deleted_together_with_its_hook(tmp_path, verb):
     hook = f"ip addr {verb} 10.0.0.1/24 dev eno1"
     assert changed_lines(plan(tmp_path, hook, "ip address del 10.0.0.1/24 dev eno1")) == [f"- post-up {hook}"]
+
+
+def with_rules(*rules):
+    return RULES.replace("COMMIT", "".join(f"-A INPUT {rule}\n" for rule in rules) + "COMMIT")
+
+
+@pytest.mark.parametrize(
+    ("saved", "live"),
+    [([], [f"+{ACCEPT}"]), (["-p tcp --dport ssh -s admin -j ACCEPT"], [])],
+)
+def test_fix_avoids_a_reload_only_if_a_running_rule_is_unsaved(tmp_path, saved, live):
+    running = with_rules("-s 10.1.0.9/32 -p tcp -m tcp --dport 22 -j ACCEPT")
+    files = {"iptables-save -c": running, "/etc/iptables/rules.v4": with_rules(*saved)}
+    assert changed_lines(plan(tmp_path, "true", ACCEPT, files), LIVE_FIREWALL) == live
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("target", "is_added", "is_doubted"),
+    [("ACCEPT", False, True), ("ACCEPT", True, False), ("DROP", False, False)],
+)
+def test_reload_is_unverified_if_it_discards_an_accepting_rule(tmp_path, target, is_added, is_doubted):
+    unsaved = f"-p tcp --dport 5665 -j {target}"
+    edited = with_rules(unsaved if is_added else "-p udp --dport 53 -j ACCEPT")
+    for name, saved in (("old", RULES), ("new", edited)):
+        texts = {"iptables-save -c": with_rules(unsaved), "/etc/iptables/rules.v4": saved}
+        write_site(tmp_path / name, overrides={3: texts})
+    result = mcast.check_change(tmp_path / "old", tmp_path / "new")
+    assert [entry.line for entry in result.unverified] == ([3] if is_doubted else [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_include", [True, False])
+def test_live_rule_is_doubted_if_an_included_file_may_define_its_chain(tmp_path, has_include):
+    texts = {
+        "nft list ruleset": "table inet t {\n\tchain c {\n"
+        "\t\ttype filter hook input priority 0; policy accept;\n"
+        "\t\tudp dport 5405 drop\n\t}\n}\n",
+        "/etc/nftables.conf": "flush ruleset\n" + 'include "/etc/nftables.d/*"\n' * has_include,
+    }
+    old = write_site(tmp_path / "old", [(1, 2), (3,)], {3: texts})
+    new = write_fix(tmp_path / "new", {f"n3{LIVE_FIREWALL}": f"{NFT_INSERT} udp dport 5405 accept\n"})
+    files = [entry.file for entry in mcast.check_change(old, new).unverified]
+    assert any(file.endswith("nftables.conf") for file in files) is has_include
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("path", "is_doubted"),
+    [("/etc/systemd/system/tune.service", True), ("/etc/network/if-pre-up.d/bridge", False)],
+)
+def test_link_repair_is_doubted_if_a_local_script_changes_links(tmp_path, path, is_doubted):
+    old = write_site(tmp_path / "old", overrides={3: {INTERFACES: interfaces_file(3)}})
+    (old / "n3/state").mkdir()
+    (old / "n3/state/boot-scripts.txt").write_text(f"{path} 0: link")
+    new = write_fix(tmp_path / "new", {f"n3{LIVE_NETWORK}": "ip link set dev eth1 mtu 1500\n"})
+    files = [entry.file for entry in mcast.check_change(old, new).unverified]
+    assert any(file.endswith("boot-scripts.txt") for file in files) is is_doubted

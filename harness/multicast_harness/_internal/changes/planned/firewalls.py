@@ -10,7 +10,7 @@ from itertools import pairwise
 
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
-from multicast_harness._internal.ingest.edited_archives import find_changed_listing
+from multicast_harness._internal.ingest.edited_archives import discarded_rules, find_changed_listing
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import INCLUDE
@@ -70,7 +70,7 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     for member in _rule_files(files, host, tool):
         if text := with_inserted_rule(files.text(member), command):
             files.update(member, text, host)
-            if listing is not None and _avoids_reload(member, listing, address):
+            if listing is not None and _avoids_reload(files, member, listing, address):
                 files.add_live_commands(host, LIVE_FIREWALL, [command])
             override_dropping_hooks(files, host, argv, is_saved=True)
             return
@@ -81,8 +81,8 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     override_dropping_hooks(files, host, argv, is_saved=False)
 
 
-def _avoids_reload(file: Member, listing: Member, address: ChainAddress) -> bool:
-    """Return whether a reload would load unknown files, or discard the rules of another program.
+def _avoids_reload(files: PlannedFiles, file: Member, listing: Member, address: ChainAddress) -> bool:
+    """Return whether a reload would load unknown files, or discard unsaved rules.
 
     In ``listing``, the chain at ``address`` already starts with the new rule.
     """
@@ -92,7 +92,7 @@ def _avoids_reload(file: Member, listing: Member, address: ChainAddress) -> bool
     if any(map(INCLUDE.match, lines)):
         # An included file that puts its rules first would also precede the new rule at the next boot.
         return _chain_rules(saved, address)[:1] == _chain_rules(running, address)[1:2]
-    return not _managed_rules(running) <= _managed_rules(saved)
+    return any(discarded_rules(files.site, file))
 
 
 def _chain_rules(lines: Sequence[RuleLine], address: ChainAddress) -> list[FirewallRule]:
@@ -101,15 +101,6 @@ def _chain_rules(lines: Sequence[RuleLine], address: ChainAddress) -> list[Firew
     for line in lines:
         if line.is_rule and line.place == address[1:] and not line.text.startswith("#"):
             rules += (replace(rule, text="") for rule in line.parsed)
-    return rules
-
-
-def _managed_rules(lines: Sequence[RuleLine]) -> set[str]:
-    """Return the rules in the chains of programs such as fail2ban and Docker."""
-    rules = set()
-    for line in lines:
-        if line.is_rule and any(manager.owns_any([line.table, line.chain]) for manager in Manager):
-            rules.add(line.bare)
     return rules
 
 

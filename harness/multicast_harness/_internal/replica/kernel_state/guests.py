@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from multicast_harness._internal.collect.kernel_state import GUEST_INTERFACE
+from multicast_harness._internal.collect.boot_scripts import GUEST_INTERFACE
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.bridges import FORWARDING
 from .link_listing import Link
 from .listings import Recording

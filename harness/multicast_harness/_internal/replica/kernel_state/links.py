@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from ipaddress import IPv6Address
 
-from multicast_harness._internal.collect.kernel_state import GUEST_INTERFACE
+from multicast_harness._internal.collect.boot_scripts import GUEST_INTERFACE
 from multicast_harness._internal.ingest.outputs.hosts.iproute2.links import ADDRESS_FLAGS
 from multicast_harness._internal.site.linux_commands import LinuxCommand, command
 from .link_listing import Link, LinkAddress

@@ -26,6 +26,7 @@ from multicast_harness._internal.changes.needs.packets import denies_packet
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Selector
+from multicast_harness._internal.ingest.edited_archives import rules_lost_in_reload
 from multicast_harness._internal.ingest.live_commands import is_unmodelled
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
@@ -87,7 +88,9 @@ class LineDependencies:
                 findings.setdefault(key, finding)
             for switch_vlan, finding in self._untested_vlans(state):
                 findings.setdefault(switch_vlan, finding)
-        for file, number, reason in returning_faults(self._old, self._new, self._sites, self._trace):
+        faults = returning_faults(self._old, self._new, self._sites, self._trace)
+        lost_rules = rules_lost_in_reload(*self._sites[:2]) if len(self._sites) > 1 else ()
+        for file, number, reason in (*faults, *lost_rules):
             findings[file, number] = Unverified(file=file, line=number, reason=reason, needs_input=True)
         return [*findings.values(), *_untested_commands(self._new)]
 

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from multicast_harness._internal.collect.boot_scripts import parse_boot_scripts
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
-from multicast_harness._internal.ingest.edited_archives import boot_commands
+from multicast_harness._internal.ingest.edited_archives import boot_commands, include_line
+from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.host_files import StartupCommand
 from multicast_harness._internal.site.openings import Manager
@@ -20,8 +22,10 @@ from .effects import hook_effects, script_summaries
 from .firewalls import HookedFirewall, HostFlow, loaded_rules, opened_packets
 
 _PLAIN_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
-_OF_STOCK_SCRIPTS = frozenset({Subject.LINK, Subject.ADDRESS, Subject.VLAN, Subject.UNKNOWN})
-"""The state that the scripts of the network tool and of the guests change on an ordinary host."""
+_STOCK_SCRIPT = re.compile(
+    r"/etc/network/if-(?:pre-)?up\.d/(?:bridge\w*|ethtool|ifenslave|ip|mtu|openvswitch|vlan)"
+)
+"""Matches the scripts of packages, which only apply the options in the interfaces file."""
 _WHEN = "at the next boot or reload"
 
 
@@ -41,6 +45,7 @@ def returning_faults(
         host = _HostChange(name, old, new, sites)
         yield from host.reverted_commands()
         yield from host.closed_openings(trace)
+        yield from host.included_chains()
 
 
 class _HostChange:
@@ -83,6 +88,17 @@ class _HostChange:
             if unexplained:
                 yield from self._scripts(Subject.FIREWALL, f"the rule that breaks {unexplained[0]}")
 
+    def included_chains(self) -> Iterator[ReturningFault]:
+        """Yield the line that includes other nft files, if a live rule opens a chain that they may define."""
+        for live in self._sites[:2][-1].live_commands:
+            if live.path != LIVE_FIREWALL or not is_same_host(live.host, self._name, self._sites[0]):
+                continue
+            commands = [line for line in live.text().splitlines() if line.startswith("nft ")]
+            for file in filter(include_line, self._members(self._sites[0])):
+                if not all(with_inserted_rule(file.text(), command) for command in commands):
+                    reason = f"an included file may close the firewall again {_WHEN}; add the new rule there"
+                    yield ReturningFault(file.name, include_line(file), reason)
+
     def _ban_lines(self) -> set[tuple[str, int]]:
         """Return the file and the line of each old rule in the chains of fail2ban."""
         files = self._old.firewalls.get(self._name)
@@ -118,7 +134,7 @@ class _HostChange:
         site = self._sites[0]
         for member in script_summaries(self._name, site):
             for row, ((path, number), subjects) in enumerate(parse_boot_scripts(member.text()).items(), 1):
-                if not number and subject in subjects - _OF_STOCK_SCRIPTS:
+                if not number and subject in subjects and not _STOCK_SCRIPT.fullmatch(path):
                     reason = f"no file contains {fault}, so {path} may create it again"
                     yield ReturningFault(member.name, row, reason)
 
