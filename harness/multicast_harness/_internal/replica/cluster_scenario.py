@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from ..plan.workloads.knet import joining_s
 from ..site.cluster import ClusterConfig, Transport
 from ..site.linux_commands import command
+from ..site.scripts.kernel_commands import Subject, Verb, parse_kernel_command
 from ..testing.scenario_data import BlockList, OneLine
 from ..testing.trial import duration
 from .hypotheses import Hypothesis
@@ -205,6 +206,9 @@ class ClusterScenario:
         permanent = self.onset.permanent
         steps = list(states.configure(before=permanent, after=(*permanent, *fix)))
         steps += states.apply(fix, "fixed")
+        for node in () if restarts else self._nodes_leaving_group(fix):
+            if (restart := {"restart_corosync": node}) not in steps:
+                steps.append(restart)
         if self.onset.injection is not None:
             steps += self.onset.injection.removal
         yield from _at(self.observed_s + 1, steps)
@@ -212,6 +216,22 @@ class ClusterScenario:
             for index, node in enumerate(self._replica.application.daemon_hosts):
                 restart_s = self.recovered_s + 1 + index * self._restart_s
                 yield from _at(restart_s, [{"restart_corosync": node}])
+
+    def _nodes_leaving_group(self, fix: Sequence[HostChange]) -> Iterator[str]:
+        """Yield the nodes on which a fix creates the interface of a multicast ring again.
+
+        A socket loses its group together with the interface, so corosync has to restart.
+        """
+        if not self._config.transport.needs_multicast:
+            return
+        application = self._replica.application
+        for node, change in fix:
+            if node not in application.daemon_hosts:
+                continue
+            commands = [parse_kernel_command(entry.argv) for entry in change.commands]
+            actions = {(entry.subject, entry.verb) for entry in commands}
+            if {(Subject.LINK, Verb.DELETE), (Subject.ADDRESS, Verb.ADD)} <= actions:
+                yield node
 
 
 def injection_duration_s(replica: SiteReplica) -> int:
