@@ -225,3 +225,14 @@ def test_default_rules_of_the_two_proxmox_firewalls_differ(
     for option, passes in ((1, passes_with_nftables), (0, not passes_with_nftables)):
         site = load({"cluster.fw": f"{ENABLED}{text}\n", "n1/host.fw": f"[OPTIONS]\nnftables: {option}\n"})
         assert firewall_of(site).decide(direction, packet).passes is passes
+
+
+@pytest.mark.parametrize(("ports", "passes"), [(["bond0"], False), (["bond0", "eno3"], True), ([], True)])
+def test_bridge_table_drops_only_packets_that_must_use_a_matching_port(load, ports, passes):
+    rules = NFT.replace("inet", "bridge").replace("tcp", 'iifname "bond0" tcp')
+    firewall = firewall_of(load({"n1/etc/nftables.conf": rules}))
+    source, destination = ip_address("10.1.0.2"), ip_address("10.1.0.1")
+    packet = Packet(
+        protocol=TCP, source=source, destination=destination, destination_port=22, interface="br0"
+    )
+    assert firewall.decide(Direction.IN, packet, ports).passes is passes

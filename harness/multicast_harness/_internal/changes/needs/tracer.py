@@ -207,7 +207,10 @@ class Tracer:
         firewall = self._firewall(host)
         if firewall is None:
             return
-        decisions = [firewall.decide(direction, replace(packet, interface=interface)) for packet in packets]
+        ports = self._hosts[host].bridge_ports_below(interface) if firewall.bridge_filters else ()
+        decisions = [
+            firewall.decide(direction, replace(each, interface=interface), ports) for each in packets
+        ]
         if any(decision.passes for decision in decisions):
             return
         is_certain = all(decision.passes is False for decision in decisions)

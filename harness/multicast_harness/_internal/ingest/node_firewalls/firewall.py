@@ -88,11 +88,30 @@ class NodeFirewall:
         """Whether the rate of packets can decide if they pass."""
         return any(rules.ruleset.has_rate_limit for rules in self._filters)
 
-    def decide(self, direction: Direction, packet: Packet) -> Decision:
-        """Return whether a packet passes. If its interface is empty, it may use any interface but lo."""
+    def decide(self, direction: Direction, packet: Packet, bridge_ports: Sequence[str] = ()) -> Decision:
+        """Return whether a packet passes. If its interface is empty, it may use any interface but lo.
+
+        A bridge table counts only if it certainly drops the packet on all of the ``bridge_ports``.
+        """
+        for rules in self.bridge_filters if bridge_ports else ():
+            on_ports = [
+                self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
+            ]
+            if all(decision.passes is False for decision in on_ports):
+                return on_ports[0]
         if (direction, packet) not in self._decisions:
             self._decisions[direction, packet] = self._decide(direction, packet)
         return self._decisions[direction, packet]
+
+    @cached_property
+    def bridge_filters(self) -> list[Filter]:
+        """The rules for the frames that the node sends or receives through a Linux bridge."""
+        filters = []
+        for rules in self._filters:
+            ruleset = rules.ruleset.bridge_rules()
+            if ruleset is not None:
+                filters.append(replace(rules, ruleset=ruleset))
+        return filters
 
     def _decide(self, direction: Direction, packet: Packet) -> Decision:
         if self._gaps:

@@ -12,6 +12,7 @@ from multicast_harness._internal.facts.firewall import AddressSet
 from multicast_harness._internal.site.firewall import IP_TOOLS, Table
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import source_device
+from multicast_harness._internal.site.openings import Manager
 from multicast_harness._internal.site.ufw_files import UFW_FILES
 from ..bundles import Member, MemberKind
 from ..bundles.service_files import PROXMOX_FILE, all_files, firewalld_item
@@ -227,7 +228,8 @@ class SiteFirewalls:
             unusable = unusable_table(table)
             assumptions += unusable or ()
             gaps += unusable or () if not table.is_complete else ()
-            usable += [table] if unusable is None else []
+            if unusable is None or (unusable and _is_own_bridge_table(table)):
+                usable.append(table)
         has_rules = usable or firewalld or host_file or (replaces_shared and self.shared)
         # A rollout must know a file that has no rules yet, unless the file has merely been collected.
         has_file = any(member not in found.collected_files for member in found.rule_files.values())
@@ -291,6 +293,15 @@ class SiteFirewalls:
                     yield AssumptionCode.FIREWALL_NOT_PARSED.assumption(
                         file=file.member.name, line=number, reason="the included files are not evaluated"
                     )
+
+
+def _is_own_bridge_table(table: Table) -> bool:
+    """Return whether the administrator has written an nft bridge table, rather than ebtables or a daemon."""
+    family, name = table.key
+    if (table.tool, family) != (NFT, "bridge") or not table.is_complete or not table.chains:
+        return False
+    is_of_ebtables = any(chain.hook and title.isupper() for title, chain in table.chains.items())
+    return not is_of_ebtables and not any(manager.owns_any([name]) for manager in Manager)
 
 
 def _assume(file: str, reason: str) -> Assumption:

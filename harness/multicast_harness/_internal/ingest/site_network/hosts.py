@@ -278,6 +278,12 @@ class Host:
         """The recorded faults that this version still has."""
         return [fault for fault in self.recorded.faults if fault.repair not in self.live_commands]
 
+    def bridge_ports_below(self, interface: str) -> list[str]:
+        """Return the ports through which an interface that is a Linux bridge reaches the network."""
+        if interface not in self.device.bridges or self.interface(interface).is_ovs:
+            return []
+        return [path.layers[1] for path in self.exits.get(interface, ()) if len(path.layers) > 1]
+
     def blocking_fault(self, interface: str, peer: Address, *, is_udp: bool) -> RecordedFault | None:
         """Return a fault that is predicted to block the packets from an interface to a peer, or None."""
         for fault in self.faults:

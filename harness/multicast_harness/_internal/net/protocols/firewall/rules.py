@@ -279,6 +279,15 @@ class Ruleset:
                 found.sort(key=lambda base: (base[0].priority, -base[0].born))
                 self._bases[version, hook] = tuple(found)
 
+    def bridge_rules(self) -> Ruleset | None:
+        """Return the tables of the bridge family as a ruleset for IP packets, or None if there are none."""
+        tables: Tables = {}
+        for chains in self._tables:
+            family, name = self._table_keys[id(chains)]
+            if family == "bridge":
+                tables["inet", name] = chains
+        return Ruleset(tables) if tables else None
+
     @property
     def has_rate_limit(self) -> bool:
         """Whether any rule that does more than log or count depends on the rate of packets."""
