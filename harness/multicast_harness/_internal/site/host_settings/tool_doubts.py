@@ -48,6 +48,28 @@ def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
             yield from _disagreement(name, option, effects)
 
 
+def relevant_doubts(device: Device) -> Iterator[ToolDoubt]:
+    """Like ``tool_doubts``, but omit an unknown MTU that cannot limit the size of a packet."""
+    for doubt in tool_doubts(device):
+        is_unknown_mtu = (doubt.setting, doubt.code) == ("mtu", AssumptionCode.NETWORK_TOOL)
+        if not (is_unknown_mtu and _is_limited_by_bridge(device, doubt.interface)):
+            yield doubt
+
+
+def _is_limited_by_bridge(device: Device, name: str) -> bool:
+    """Return whether a VLAN interface only serves a bridge, and has at least its MTU with every tool."""
+    interfaces = device.network.interfaces
+    port = interfaces[name]
+    has_other_use = bool(port.addresses) or any(other.parent == name for other in interfaces.values())
+    if port.kind != "vlan" or port.master not in device.bridges or has_other_use:
+        return False
+    resolvers = [MtuResolver(device, tool) for tool in device.tooling.candidates]
+    bridge_mtus = {resolver.mtu(port.master) for resolver in resolvers}
+    if len(bridge_mtus) > 1 or any(resolver.why_uncertain(port) for resolver in resolvers):
+        return False
+    return min(resolver.mtu(name) for resolver in resolvers) >= max(bridge_mtus)
+
+
 def with_any_ifupdown(device: Device) -> Device:
     """Return a copy of a host that may have either ifupdown or ifupdown2."""
     return replace(device, tooling=replace(device.tooling, candidates=ANY_IFUPDOWN))

@@ -16,7 +16,7 @@ from multicast_harness._internal.site.host_settings.tool_doubts import (
     ToolDoubt,
     ifcfg_doubts,
     ignored_options,
-    tool_doubts,
+    relevant_doubts,
     with_any_ifupdown,
 )
 from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2
@@ -62,8 +62,8 @@ def changed_tool_doubts(old: Device, new: Device) -> list[ToolDoubt]:
     if (old.tooling.candidates, new.tooling.candidates) == (ANY_IFUPDOWN, IFUPDOWN2):
         # A file that has not been applied yet is no evidence of the installed tool.
         new = with_any_ifupdown(new)
-    before = [*tool_doubts(old), *ifcfg_doubts(old), *ignored_options(old)]
-    after = [*tool_doubts(new), *ifcfg_doubts(new), *ignored_options(new)]
+    before = [*relevant_doubts(old), *ifcfg_doubts(old), *ignored_options(old)]
+    after = [*relevant_doubts(new), *ifcfg_doubts(new), *ignored_options(new)]
     changed = {(doubt.interface, doubt.setting): doubt for doubt in after if doubt not in before}
     for doubt in before:
         is_remaining = doubt.interface in new.network.interfaces

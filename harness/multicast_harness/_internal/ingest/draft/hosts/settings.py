@@ -34,7 +34,7 @@ from multicast_harness._internal.site.host_settings.defaults import (
     resolve_settings,
 )
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS, FAILOVER_OPTIONS
-from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings, tool_doubts
+from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings, relevant_doubts
 from ..bonds import bond
 from ..model import DraftNode
 from .path import HostPath
@@ -131,7 +131,7 @@ def unconsumed_settings(path: HostPath, node: DraftNode) -> Iterator[Assumption]
     for bridge in path.bridges:
         yield from _unknown_fields(path, bridge)
         yield from _of_bridge(path, node, bridge)
-    for doubt in (*tool_doubts(device), *guessed_settings(device)):
+    for doubt in (*relevant_doubts(device), *guessed_settings(device)):
         if not path.includes(doubt.interface):
             continue
         assumption = path.assume(doubt.code, doubt.reason, doubt.interface, _line_pattern(doubt.setting))
