@@ -17,6 +17,7 @@ _COMMENT = re.compile(r"^\s*(?:!|description |remark ).*|(?:^|\s)#.*")
 _SECURE_MIGRATION = re.compile(
     r"migration:\s*(?:(?:type=)?secure,network=([\d./]+)|network=([\d./]+),(?:type=)?secure)\s*"
 )
+_UNRELATED_OPTION = re.compile(r"(?:keyboard|language|console|email_from|description|tag-style):|#|\s*$")
 _SERVICE_FILES = frozenset({"storage.cfg", "datacenter.cfg", "fstab", "exports"})
 
 
@@ -26,6 +27,8 @@ class AddressReference(NamedTuple):
     address: IPv4Address
     member: Member
     line: int
+    context: str
+    """The line without its addresses, which is equal for similar entries of a list."""
 
 
 def is_service_file(member: Member) -> bool:
@@ -45,9 +48,11 @@ def address_references(inputs: Inputs) -> list[AddressReference]:
     references = []
     for member in setting_files(inputs):
         for number, line in enumerate(read_text(member).split("\n"), 1):
-            for text in _ADDRESS.findall(_COMMENT.sub("", line)):
+            setting = _COMMENT.sub("", line)
+            for text in _ADDRESS.findall(setting):
+                context = _ADDRESS.sub("", setting).strip()
                 with suppress(ValueError):
-                    references.append(AddressReference(IPv4Address(text), member, number))
+                    references.append(AddressReference(IPv4Address(text), member, number, context))
     return references
 
 
@@ -58,15 +63,20 @@ def only_replaces_addresses(old: Member, new: Member, replacements: Mapping[str,
     return before != after and after == expected
 
 
-def new_migration_network(old: Member, new: Member) -> IPv4Network | None:
+def new_migration_network(old: Member | None, new: Member) -> IPv4Network | None:
     """Return the network for migrations over SSH if it is the only change of datacenter.cfg, or else None."""
     if posixpath.basename(new.path or new.name) != "datacenter.cfg":
         return None
-    kept = [line for line in read_text(old).splitlines() if not line.startswith("migration:")]
-    lines = read_text(new).splitlines()
+    kept = [line for line in _datacenter_options(old) if not line.startswith("migration:")]
+    lines = _datacenter_options(new)
     for index, line in enumerate(lines):
         match = _SECURE_MIGRATION.fullmatch(line)
         if match and lines[:index] + lines[index + 1 :] == kept:
             with suppress(ValueError):
                 return IPv4Network(match[1] or match[2], strict=False)
     return None
+
+
+def _datacenter_options(member: Member | None) -> list[str]:
+    lines = read_text(member).splitlines() if member else []
+    return [line for line in lines if not _UNRELATED_OPTION.match(line)]

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from itertools import takewhile
 from typing import NamedTuple
 
-from .bundles import Inputs
+from .bundles import Inputs, Member
 from .service_inputs import read_text
 
 _GUEST_FILE = re.compile(r"(?:/nodes/(?P<node>[^/]+))?/(?:qemu-server|lxc)/(?P<guest>\d+)\.conf$")
-_DEVICE = re.compile(r"net\d+: *(\S+)")
+_DEVICE = re.compile(r"(net|ipconfig)(\d+): *(\S+)")
+_OTHER_NETWORKING = re.compile(r"hostpci\d|args:|hookscript:|lxc\.net")
+_MAC_ADDRESS = re.compile(r"(?:[\da-f]{2}:){5}[\da-f]{2}", re.IGNORECASE)
 
 
 class GuestDevice(NamedTuple):
@@ -22,35 +25,71 @@ class GuestDevice(NamedTuple):
     tags: tuple[int, ...]
     file: str
     line: int
+    name: str
+    options: Mapping[str, str]
+    """The options other than the bridge and the tag, including the addresses for cloud-init."""
+
+    @property
+    def mac_address(self) -> str:
+        """The MAC address in lower case, or an empty string."""
+        return next(filter(_MAC_ADDRESS.fullmatch, self.options.values()), "").lower()
+
+
+def guest_id(member: Member) -> str:
+    """Return the ID of the guest that a file configures, or an empty string."""
+    path = _GUEST_FILE.search(member.path or member.name)
+    return path["guest"] if path else ""
 
 
 def read_guest_devices(inputs: Inputs) -> Iterator[GuestDevice]:
     """Yield the connected devices of all guests. Snapshots and pending changes are omitted."""
     for member in (*inputs.members, *inputs.unparsed):
-        path = _GUEST_FILE.search(member.path or member.name)
-        if path is None:
+        yield from _devices(member)
+
+
+def has_only_bridged_devices(member: Member) -> bool:
+    """Return whether a guest has network devices, and ``read_guest_devices`` describes all of them."""
+    lines = _current_lines(member)
+    count = sum(line.startswith("net") for line in lines)
+    return 0 < count == len(list(_devices(member))) and not any(map(_OTHER_NETWORKING.match, lines))
+
+
+def _current_lines(member: Member) -> list[str]:
+    return list(takewhile(lambda line: not line.startswith("["), read_text(member).split("\n")))
+
+
+def _devices(member: Member) -> Iterator[GuestDevice]:
+    path = _GUEST_FILE.search(member.path or member.name)
+    if path is None:
+        return
+    options_by_index: dict[str, dict[str, str]] = {}
+    line_numbers = {}
+    for number, line in enumerate(_current_lines(member), 1):
+        if match := _DEVICE.match(line):
+            kind, index, text = match.groups()
+            options_by_index.setdefault(index, {}).update(_parse_options(text))
+            if kind == "net":
+                line_numbers[index] = number
+    for index, number in line_numbers.items():
+        options = options_by_index[index]
+        if "bridge" not in options or options.get("link_down") == "1":
             continue
-        for number, line in enumerate(read_text(member).split("\n"), 1):
-            if line.startswith("["):
-                break
-            options = _device_options(line)
-            if "bridge" not in options or options.get("link_down") == "1":
-                continue
-            tag = options.get("tag", "")
-            yield GuestDevice(
-                guest=path["guest"],
-                node=path["node"] or member.host,
-                bridge=options["bridge"],
-                tags=(int(tag),) if re.fullmatch(r"\d{1,4}", tag) else (),
-                file=member.name,
-                line=number,
-            )
+        has_tag = re.fullmatch(r"\d{1,4}", options.get("tag", ""))
+        yield GuestDevice(
+            guest=path["guest"],
+            node=path["node"] or member.host,
+            bridge=options.pop("bridge"),
+            tags=(int(options.pop("tag")),) if has_tag else (),
+            file=member.name,
+            line=number,
+            name=f"net{index}",
+            options=options,
+        )
 
 
-def _device_options(line: str) -> dict[str, str]:
+def _parse_options(text: str) -> dict[str, str]:
     options = {}
-    if match := _DEVICE.match(line):
-        for option in match[1].split(","):
-            key, _, value = option.partition("=")
-            options[key] = value
+    for option in text.split(","):
+        key, _, value = option.partition("=")
+        options[key] = value
     return options

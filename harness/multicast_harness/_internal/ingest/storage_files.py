@@ -1,4 +1,4 @@
-"""Read the servers of the network storage in storage.cfg and fstab."""
+"""Read the servers of the network storage in storage.cfg and fstab, and their clients in exports."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import posixpath
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from ipaddress import IPv4Network, IPv6Network, ip_network
 from typing import NamedTuple
 
 from .address_references import setting_files
@@ -13,9 +14,15 @@ from .bundles import Inputs, Member
 from .service_inputs import read_text
 
 _PORTS = {"nfs": 2049, "nfs4": 2049, "cifs": 445, "iscsi": 3260, "pbs": 8007}
-_SECTION = re.compile(r"^(?P<kind>\w+): .*(?P<body>(?:\n[ \t#].*)*)", re.MULTILINE)
+_SECTION = re.compile(r"^(?P<kind>\w+): (?P<name>.*)(?P<body>(?:\n[ \t#].*)*)", re.MULTILINE)
 _OPTION = re.compile(r"^[ \t]+(\S+)[ \t]*(\S*)", re.MULTILINE)
-_MOUNT = re.compile(r"\s*(?://)?(?P<server>[\w.-]+):?/\S*\s+\S+\s+(?P<kind>\S+)")
+_MOUNT = re.compile(
+    r"\s*(?://)?(?P<server>[\w.-]+|\[[\w:]+\]):?(?P<path>/\S*)\s+(?P<name>\S+)\s+(?P<kind>\S+)"
+)
+_WITH_PORT = re.compile(r"(\[.*\]|[^:]*):(\d{1,5})")
+_UNRELATED_OPTIONS = frozenset({"content", "prune-backups", "maxfiles", "max-protected-backups"})
+_LOCAL_KINDS = frozenset({"dir", "lvmthin", "zfspool", "btrfs"})
+NFS_PORT = _PORTS["nfs"]
 
 
 class StorageServer(NamedTuple):
@@ -26,12 +33,25 @@ class StorageServer(NamedTuple):
     nodes: tuple[str, ...]
     file: str
     line: int
+    name: str
+    """The ID of the storage, or its mount point."""
+    path: str
+    """The exported directory, if there is one."""
+
+
+class Export(NamedTuple):
+    """One client of an exported directory. ``network`` is None for a name, a wildcard or a netgroup."""
+
+    path: str
+    client: str
+    network: IPv4Network | IPv6Network | None
+    options: frozenset[str]
 
 
 def read_storage_servers(inputs: Inputs) -> Iterator[StorageServer]:
-    """Yield the enabled servers, except for those that are given by an IPv6 address."""
+    """Yield the enabled servers."""
     for member in setting_files(inputs):
-        name = posixpath.basename(member.path or member.name)
+        name = _base_name(member)
         if name == "storage.cfg":
             yield from _proxmox_servers(member)
         elif name == "fstab":
@@ -44,14 +64,18 @@ def _proxmox_servers(member: Member) -> Iterator[StorageServer]:
         options = dict(_OPTION.findall(section["body"]))
         if section["kind"] not in _PORTS or options.get("disable", "0") != "0":
             continue
-        host, _, port = options.get("server", options.get("portal", "")).partition(":")
-        with suppress(ValueError):  # an IPv6 address
+        host, port = options.get("server", options.get("portal", "")), ""
+        if endpoint := _WITH_PORT.fullmatch(host):
+            host, port = endpoint.groups()
+        with suppress(ValueError):  # an invalid port
             yield StorageServer(
-                host=host.lower(),
+                host=host.strip("[]").lower(),
                 port=int(port or options.get("port") or _PORTS[section["kind"]]),
                 nodes=tuple(filter(None, options.get("nodes", "").split(","))),
                 file=member.name,
                 line=text.count("\n", 0, section.start()) + 1,
+                name=section["name"],
+                path=options.get("export", ""),
             )
 
 
@@ -60,4 +84,70 @@ def _mounted_servers(member: Member) -> Iterator[StorageServer]:
     for number, line in enumerate(read_text(member).split("\n"), 1):
         mount = _MOUNT.match(line)
         if mount and mount["kind"] in _PORTS:
-            yield StorageServer(mount["server"].lower(), _PORTS[mount["kind"]], nodes, member.name, number)
+            host, port = mount["server"].strip("[]").lower(), _PORTS[mount["kind"]]
+            yield StorageServer(host, port, nodes, member.name, number, mount["name"], mount["path"])
+
+
+def changes_only_servers(old: Member | None, new: Member) -> bool:
+    """Return whether a storage.cfg or fstab only adds storage, or changes its servers, clients or content."""
+    parse = {"storage.cfg": _proxmox_entries, "fstab": _mount_entries}.get(_base_name(new))
+    if parse is None:
+        return False
+    before = parse(read_text(old)) if old else set()
+    after = parse(read_text(new))
+    return before <= after and all(kind in _PORTS or kind in _LOCAL_KINDS for kind, _ in after - before)
+
+
+def _proxmox_entries(text: str) -> set[tuple[str, str]]:
+    """Return the type and the other settings of each storage. A line outside a section has no type."""
+    entries = {("", line) for line in _setting_lines(_SECTION.sub("", text))}
+    for section in _SECTION.finditer(text):
+        ignored = set(_UNRELATED_OPTIONS)
+        if section["kind"] in _PORTS:
+            ignored |= {"server", "portal", "nodes"}
+        lines = [line for line in _setting_lines(section["body"]) if line.split()[0] not in ignored]
+        entries.add((section["kind"], "\n".join([section["name"], *sorted(lines)])))
+    return entries
+
+
+def _mount_entries(text: str) -> set[tuple[str, str]]:
+    entries = set()
+    for line in _setting_lines(text):
+        mount = _MOUNT.match(line)
+        if mount and mount["kind"] in _PORTS:
+            entries.add((mount["kind"], line[mount.start("path") :]))
+        else:
+            entries.add(("", line))
+    return entries
+
+
+def _setting_lines(text: str) -> list[str]:
+    lines = [" ".join(line.partition("#")[0].split()) for line in text.split("\n")]
+    return [line for line in lines if line]
+
+
+def _base_name(member: Member) -> str:
+    return posixpath.basename(member.path or member.name)
+
+
+def is_exports_file(member: Member) -> bool:
+    """Return whether a file lists the directories and clients of an NFS server."""
+    return _base_name(member) == "exports"
+
+
+def read_exports(member: Member) -> list[Export]:
+    """Parse a file in the format of exports(5)."""
+    exports = []
+    for line in _setting_lines(read_text(member).replace("\\\n", " ")):
+        path, *words = line.split()
+        defaults: list[str] = []
+        for word in words or ["*"]:
+            if word.startswith("-"):
+                defaults = word[1:].split(",")
+                continue
+            client, _, options = word.rstrip(")").partition("(")
+            network = None
+            with suppress(ValueError):
+                network = ip_network(client, strict=False)
+            exports.append(Export(path.strip('"'), client, network, frozenset(defaults + options.split(","))))
+    return exports

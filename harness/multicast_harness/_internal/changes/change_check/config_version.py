@@ -14,10 +14,10 @@ from dataclasses import dataclass
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.site.cluster import Program
+from ..needs.cluster_versions import may_keep_version
 from .line_diff import Unverified, changed_settings
 from .pairing import pair_files
 
-_LOCAL_COPY = "/etc/corosync/corosync.conf"
 VERSION_SETTING = re.compile(r"\s*config_version\s*:|[^#]*\bconfig_version\s*=")
 
 
@@ -35,7 +35,9 @@ def stale_versions(old: Sequence[InputFile], new: Sequence[InputFile]) -> Iterat
     A cluster that has no version today is not checked. Neither is a change that only gives some nodes the
     configuration that the others already have.
     """
-    if _adopts_usual_copy(old, new):
+    old_digests = {file.name: file.digest for file in old}
+    copies = [(file.member.path, file.digest == old_digests.get(file.name)) for file in new if file.cluster]
+    if may_keep_version(copies) and not any(cluster_differences(new)):
         return
     for before, after in pair_files(old, new):
         if before is None or after is None or before.cluster is None or after.cluster is None:
@@ -48,15 +50,6 @@ def stale_versions(old: Sequence[InputFile], new: Sequence[InputFile]) -> Iterat
         if new_version == old_version and not _has_changed_settings(before, after):
             continue
         yield _describe_stale_version(after, after.cluster.program, old_version, new_version)
-
-
-def _adopts_usual_copy(old: Sequence[InputFile], new: Sequence[InputFile]) -> bool:
-    """Return whether all local copies of corosync.conf agree after a change that leaves some as they are."""
-    copies = [file for file in new if file.cluster]
-    if any(file.member.path != _LOCAL_COPY for file in copies) or list(cluster_differences(new)):
-        return False
-    old_digests = {file.name: file.digest for file in old}
-    return any(file.digest == old_digests.get(file.name) for file in copies)
 
 
 def _describe_stale_version(

@@ -29,7 +29,6 @@ from .check_result import CheckResult
 from .cluster_check import ClusterCheck, ClusterComparison, IsRepaired
 from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
-from .cluster_needs.guests import guest_rejections
 from .cluster_needs.known_paths import with_known_paths
 from .cluster_needs.old_token import fencing_doubts, may_have_old_token
 from .cluster_needs.switch_guards import guard_rejections
@@ -62,6 +61,7 @@ from .site import Deployment, OtherLink, current_site, planned_site, switch_pair
 from .switches.change import is_setting
 from .switches.comparison import SwitchComparison
 from .switches.lag_count import lag_count_rejections
+from .switches.link_aggregation import minimum_links_rejections
 from .switches.multicast_settings import is_multicast_change
 from .switches.platform_guess import without_platform_guesses
 from .unchecked_addresses import address_doubts
@@ -408,8 +408,8 @@ class ChangeCheck:
         yield from netplan_rejections(self._before, self._after)
         yield from lag_count_rejections(self._switches.values())
         if self.needs is not None:
+            yield from minimum_links_rejections(self._switches.values())
             yield from guard_rejections(self.needs)
-            yield from guest_rejections(self.needs, self._after)
 
     @cached_property
     def _stale_versions(self) -> tuple[StaleVersion, ...]:

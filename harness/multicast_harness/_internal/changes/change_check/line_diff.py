@@ -304,6 +304,8 @@ class EndangeredNeed(Unverified):
 class FaultyLine(Unverified):
     """A setting that certainly cannot work as it is written. It fails the check."""
 
+    title: str = "Faulty setting"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Downtime(Unverified):

@@ -8,6 +8,7 @@ from dataclasses import asdict, dataclass, replace
 
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.site.names import match_port_name
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import format_ranges, format_vlans
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from .blame import Culprit
@@ -52,6 +53,11 @@ class MlagMismatch(ConnectivityLoss):
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PrunedVlans(ConnectivityLoss):
     """The loss of some VLANs on a trunk that still carries others."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ReplacedVlans(PrunedVlans):
+    """The loss of all VLANs of a trunk that gains others, although its description stays the same."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -144,3 +150,18 @@ def advised_selector(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -
     if isinstance(loss, PrunedVlans) and any(entry.vlans for entry in intended):
         return f"vlan:{format_ranges(loss.vlans)}"
     return loss.selector
+
+
+def suggest_correction(losses: Sequence[ConnectivityLoss], intended: Sequence[IntendedLoss]) -> str:
+    """Return the correction of a VLAN list that is probably mistyped, or an empty string."""
+    for loss in losses:
+        if not isinstance(loss, PrunedVlans) or is_intended(loss, intended):
+            continue
+        if isinstance(loss, ReplacedVlans):
+            return f"add to the VLAN list of {loss.port} instead of replacing it"
+        extra = unaccepted_part(loss, intended).vlans
+        others = [other for other in losses if other is not loss]
+        is_outlier = bool(others) and all(set(extra).isdisjoint(other.vlans) for other in others)
+        if extra != loss.vlans and is_outlier and DEFAULT_VLAN not in extra:
+            return f"restore {format_vlans(extra)} on {loss.port}, which is the only port with this loss"
+    return ""

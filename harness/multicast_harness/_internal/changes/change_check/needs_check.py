@@ -344,10 +344,15 @@ def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) ->
 
 
 def _disables_link(old: SiteState, new: SiteState) -> bool:
+    vacated = set()  # A card that moves to another port is meant to keep its link.
+    for card, cable in old.cables.items():
+        moved = new.cables.get(card, cable)
+        if moved.port and not moved.is_guess and (moved.switch, moved.port) != (cable.switch, cable.port):
+            vacated.add((cable.switch, cable.port))
     for name, switch in old.switches.items():
         after = new.switches.get(name)
         for port in filter(switch.is_enabled, switch.ports):
-            if after is None or not after.is_enabled(port):
+            if (name, port) not in vacated and (after is None or not after.is_enabled(port)):
                 return True
     return not old.switching.port_of.keys() <= new.switching.port_of.keys() | new.switching.dark.keys()
 

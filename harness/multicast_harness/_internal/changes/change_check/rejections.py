@@ -95,7 +95,7 @@ def line_rejections(findings: Sequence[object]) -> Iterator[Rejection]:
     """Yield the findings about settings that cannot work."""
     for finding in findings:
         if isinstance(finding, FaultyLine):
-            yield Rejection.at("Faulty setting", finding.reason, finding.file, finding.line)
+            yield Rejection.at(finding.title, finding.reason, finding.file, finding.line)
 
 
 def _invalid_lines(name: str, blame: Blame) -> tuple[Culprit, ...]:

@@ -28,6 +28,7 @@ from .losses import (
     PossibleLoss,
     advised_selector,
     is_intended,
+    suggest_correction,
     unaccepted_part,
 )
 from .needs_check import NeedChange, NeedsComparison
@@ -85,6 +86,10 @@ class ChangeReport:
         """The losses of connectivity that the user has not accepted."""
         losses = [loss for loss in self.result.losses if not self._is_accepted(loss)]
         return [unaccepted_part(loss, self.intended) for loss in losses]
+
+    @property
+    def _correction(self) -> str:
+        return suggest_correction(self.result.losses, self.intended)
 
     @property
     def _loss_selectors(self) -> list[str]:
@@ -272,7 +277,7 @@ class ChangeReport:
         if self.failed_needs and self.result.needs is not None and self.result.needs.advice:
             return f"{advice}; {self.result.needs.advice}"
         failures = [section for section in self.sections if section.is_failed]
-        if self.losses and len(failures) == 1:
+        if self.losses and len(failures) == 1 and not self._correction:
             advice += f"; if the loss is intended, add {_loss_options(self._loss_selectors)}"
             for step in self._steps_after_losses():
                 advice += f"; also {step.describe()}"
@@ -360,7 +365,7 @@ class ChangeReport:
             if comparison.fences_node and comparison.fencing is not None:
                 return f"FAILED: {comparison.fencing.node} would be fenced while the change is applied"
         if self.losses:
-            return _loss_verdict(self.losses, self._loss_selectors)
+            return _loss_verdict(self.losses, self._loss_selectors, self._correction)
         if verdict := self._unverified_verdict():
             return verdict
         return self._passed_verdict() + self.condition
@@ -447,10 +452,11 @@ class ChangeReport:
         return f"FAILED: {state}; no node loses quorum, so --accept-degraded accepts this loss of redundancy"
 
 
-def _loss_verdict(losses: Sequence[ConnectivityLoss], selectors: Sequence[str]) -> str:
+def _loss_verdict(losses: Sequence[ConnectivityLoss], selectors: Sequence[str], correction: str) -> str:
     first, *more = losses
     others = f" (and {len(more)} more)" if more else ""
-    return f"FAILED: {first.reason}{others}; if this is intended, accept it with {_loss_options(selectors)}"
+    advice = correction or f"if this is intended, accept it with {_loss_options(selectors)}"
+    return f"FAILED: {first.reason}{others}; {advice}"
 
 
 def _loss_options(selectors: Sequence[str]) -> str:

@@ -179,3 +179,13 @@ def _with_addresses(config: ClusterConfig, site: Site, old: Site) -> ClusterConf
     if (device := config.quorum.device) is not None:
         device = replace(device, host=addresses.get(device.host.lower(), device.host))
     return replace(config, quorum=replace(config.quorum, device=device))
+
+
+def may_keep_version(copies: list[tuple[str, bool]]) -> bool:
+    """Return whether edited copies of corosync.conf may adopt the others without a new ``config_version``.
+
+    ``copies`` holds the path of each copy, and whether it is unchanged. A joining corosync only requires that
+    no member has a higher version. That is not enough if Proxmox VE manages the file.
+    """
+    are_local = all(path == "/etc/corosync/corosync.conf" for path, _ in copies)
+    return are_local and any(is_unchanged for _, is_unchanged in copies)

@@ -12,6 +12,7 @@ from multicast_harness._internal.scenario.cluster_config.sections import Section
 from multicast_harness._internal.site.changes import Hunk
 from multicast_harness._internal.site.cluster import ClusterConfig, Program
 from multicast_harness._internal.site.patches import apply_hunks, find_hunks
+from ..needs.cluster_versions import may_keep_version
 from ..needs.membership import incompatibility
 from .files import NoPatchError, PlannedFiles, device_path
 from .peer_files import setting_hunks
@@ -128,7 +129,8 @@ def raise_version(files: PlannedFiles) -> None:
     """
     copies = copies_of(files)
     changed = [member for member in copies if files.text(member) != member.text()]
-    if not changed or _adopts_usual_copy(files, copies):
+    states = [(device_path(member), member not in changed) for member in copies]
+    if not changed or (may_keep_version(states) and _are_equal(files, copies)):
         return
     highest = max(_version(member.text()) for member in copies)
     current = [_shared_lines(member.text()) for member in copies if _version(member.text()) == highest]
@@ -147,15 +149,8 @@ def raise_version(files: PlannedFiles) -> None:
         files.update(member, text, member.host or ALL_NODES)
 
 
-def _adopts_usual_copy(files: PlannedFiles, copies: Sequence[Member]) -> bool:
-    """Return whether the edited copies now equal the others, and Proxmox VE does not manage the file.
-
-    A joining corosync only requires that no member has a higher version, so the others need no change.
-    """
-    unchanged = [member for member in copies if files.text(member) == member.text()]
-    if not unchanged or any(device_path(member) != _LOCAL_COPY for member in copies):
-        return False
-    usual = _shared_lines(unchanged[0].text())
+def _are_equal(files: PlannedFiles, copies: Sequence[Member]) -> bool:
+    usual = _shared_lines(files.text(copies[0]))
     return not any(list(setting_hunks(_shared_lines(files.text(member)), usual)) for member in copies)
 
 

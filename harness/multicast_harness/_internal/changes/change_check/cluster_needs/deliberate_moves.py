@@ -107,7 +107,8 @@ class DeliberateMoves:
         return replace(loss, is_lost_redundancy=self._only_carries_links(loss))
 
     def _is_new_firewall(self, loss: ConnectivityLoss) -> bool:
-        return loss.port == "firewall" and loss.device in self._newly_filtered
+        joins = loss.device in self._new.running and loss.device not in self._old.running
+        return loss.port == "firewall" and (joins or loss.device in self._newly_filtered)
 
     # --- unverified changes ---------------------------------------------------------------------------------
 

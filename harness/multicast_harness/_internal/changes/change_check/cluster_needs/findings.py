@@ -5,21 +5,30 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.end_state.host_behaviour import reload_assumptions
+from multicast_harness._internal.changes.needs.end_state.host_behaviour import (
+    reload_assumptions,
+    tolerated_mtu_races,
+)
 from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
 from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
 from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
+from multicast_harness._internal.ingest.configs.base.likely_mistakes import correction_for
 from multicast_harness._internal.ingest.load import Site
-from ..line_diff import FaultyLine, SettingChange, Unverified
+from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
 from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
 from .deliberate_moves import DeliberateMoves, Finding
 from .dependencies import LineDependencies
+from .evaluated_files import revise_files
+from .guests import GuestCheck
 from .migration import revise_migration
+from .node_settings import node_faults
 from .quorum_device import new_server_lines
-from .storage_servers import storage_findings
+from .stale_references import stale_references
+from .storage_servers import StorageCheck
 from .switch_guards import sufficient_limit_lines
 
 
@@ -40,10 +49,16 @@ def revise_with_needs(
             cluster_changes += pair.changes
     revised = list(DeliberateMoves(needs, sites, cluster_changes).revise(findings))
     revised = list(_revise_port_security(revised, needs))
+    revised = list(_revise_mtu_races(revised, needs))
+    revised = [_with_correction(finding) for finding in revised]
     evaluated = new_server_lines(needs, cluster_changes) | _files_of_leaving_nodes(needs, sites[0])
     revised = [finding for finding in revised if _place(finding) not in evaluated]
     revised += list(needs.uncertain_needs(revised))
-    revised += storage_findings(needs, *sites)
+    revised += StorageCheck(needs, *sites).findings()
+    revised += GuestCheck(needs, *sites).findings()
+    if options.simulates_networks:  # An intermediate state of a rollout may contain old addresses.
+        revised += stale_references(needs, sites[1])
+    revised += node_faults(needs)
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()
     revised += limit_assumptions(needs.before, needs.after, needs.source)
@@ -54,7 +69,8 @@ def revise_with_needs(
     revised += flooding_doubts(needs.old, [needs.new], needs.source)
     if options.checks_order:
         old_site, _ = sites
-        # No step of a rehearsal installs datacenter.cfg, so the file remains a doubt there.
+        # No step of a rehearsal installs these files, so they remain doubts there.
+        revised = list(revise_files(revised, needs, *sites))
         revised = list(revise_migration(revised, needs, sites))
         revised += _outdated_copies(needs, *sites)
         revised += needs.precautions()
@@ -100,3 +116,26 @@ def _revise_port_security(findings: Sequence[Finding], needs: NeedsCheck) -> Ite
             yield replace(finding, reason=reason).out_of_scope()
         else:
             yield finding
+
+
+def _revise_mtu_races(findings: Sequence[Finding], needs: NeedsCheck) -> Iterator[Finding]:
+    codes = {finding.code for finding in findings if isinstance(finding, Unverified)}
+    tolerated = tolerated_mtu_races(needs.before, needs.after) if AssumptionCode.HOST_MTU in codes else set()
+    for finding in findings:
+        if isinstance(finding, Unverified) and (finding.file, finding.reason) in tolerated:
+            yield replace(
+                finding, reason=f"{finding.reason}; the needs are met with both MTUs"
+            ).out_of_scope()
+        else:
+            yield finding
+
+
+def _with_correction(finding: Finding) -> Finding:
+    """Advise the correction of an added line that is probably a mistake, instead of its acceptance."""
+    if (
+        type(finding) is Unverified
+        and finding.change == "added"
+        and (remedy := correction_for(finding.reason))
+    ):
+        return EndangeredNeed.instead_of(finding, remedy)
+    return finding

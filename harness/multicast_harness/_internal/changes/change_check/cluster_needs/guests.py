@@ -1,49 +1,260 @@
-"""Find the guests in the input whose bridge or VLAN a change removes."""
+"""Evaluate the network devices of the guests in the input, including those that a change adds or edits."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from ipaddress import IPv4Interface
 
-from multicast_harness._internal.changes.needs.end_state.guest_vlans import GuestPaths
-from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.end_state.guest_vlans import (
+    GUEST_VLANS,
+    GuestPaths,
+    GuestReach,
+)
+from multicast_harness._internal.changes.needs.state import SiteState, parse_address
+from multicast_harness._internal.ingest.guest_files import (
+    GuestDevice,
+    guest_id,
+    has_only_bridged_devices,
+    read_guest_devices,
+)
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.site.port_index import carried_vlans
+from multicast_harness._internal.site.vlan_ranges import format_vlans
+from ..blame import Culprit
+from ..hosts.proxmox_inputs import proxmox_files
+from ..hosts.proxmox_sdn import vnet_devices
+from ..line_diff import EndangeredNeed, FaultyLine, Unverified
+from ..losses import ConnectivityLoss, PossibleLoss
 from ..needs_check import NeedsCheck
-from ..rejections import Rejection
+
+_Finding = Unverified | ConnectivityLoss
+_PLAIN_OPTIONS = frozenset({"name", "type", "queues", "firewall", "ip", "gw"})
+"""The options that a new device may have besides its MAC address and automatic addressing."""
 
 
-def guest_rejections(needs: NeedsCheck, new_site: Site) -> Iterator[Rejection]:
-    """Yield a fault for each device of a guest in NEW that would work in OLD, but not in NEW."""
-    nodes = sorted(needs.old.running.keys() & needs.new.running.keys())
-    paths: dict[frozenset[int], tuple[GuestPaths, GuestPaths]] = {}
-    for device in read_guest_devices(new_site.inputs):
-        owner = match_device_name(device.node, nodes)
-        for node in [owner] if owner else nodes:
-            tags: frozenset[int] = frozenset()
-            for state in (needs.old, needs.new):
+def evaluated_guest_files(old: Site, new: Site) -> set[str]:
+    """Return the files whose changes ``GuestCheck`` covers completely."""
+    members = [file.member for file in (*old.files, *new.files) if guest_id(file.member)]
+    incomplete = {guest_id(member) for member in members if not has_only_bridged_devices(member)}
+    return {member.name for member in members if guest_id(member) not in incomplete}
+
+
+class _Network:
+    """Traces the devices of guests in one state."""
+
+    def __init__(self, state: SiteState, site: Site) -> None:
+        self.state = state
+        self.vnets = {(vnet.node, vnet.name): vnet for vnet in vnet_devices(site, state.running)}
+        self.devices = [self._on_bridge(device) for device in read_guest_devices(site.inputs)]
+        tags: set[int] = set()
+        for device in (*self.devices, *self.vnets.values()):
+            for node in self.nodes(device):
                 for attachment in state.hosts[node].tracer.from_guest(device.bridge, device.tags):
-                    tags = tags.union(attachment.tags)
-            if tags not in paths:
-                paths[tags] = GuestPaths(needs.old, tags), GuestPaths(needs.new, tags)
-            if problem := _problem(device, node, *paths[tags]):
-                network = f"VLAN {device.tags[0]} on {device.bridge}" if device.tags else device.bridge
-                reason = f"guest {device.guest} uses {network}, but {problem}"
-                yield Rejection.at("Guests", reason, device.file, device.line)
-                break
+                    tags.update(attachment.tags)
+        self.paths = GuestPaths(state, tags)
+
+    def _on_bridge(self, device: GuestDevice) -> GuestDevice:
+        """Replace the VNet of a device with its bridge and tag."""
+        vnet = self.vnets.get((device.node, device.bridge))
+        return device._replace(bridge=vnet.bridge, tags=vnet.tags) if vnet and not device.tags else device
+
+    def nodes(self, device: GuestDevice) -> list[str]:
+        """Return the node of a guest, or all nodes if it is unknown."""
+        owner = match_device_name(device.node, self.state.running)
+        return [owner] if owner else sorted(self.state.running)
+
+    def reach(self, device: GuestDevice, node: str) -> GuestReach | None:
+        """Return the segments that a device enters, or None if a switch port is unknown."""
+        return self.paths.reach(node, self.state.hosts[node].tracer.from_guest(device.bridge, device.tags))
+
+    def vlans(self, device: GuestDevice) -> tuple[int, ...]:
+        """Return the VLANs of a device on the switches, or its tag if a switch port is unknown."""
+        vlans: set[int] = set()
+        for node in self.nodes(device):
+            reach = self.reach(device, node)
+            vlans.update(device.tags if reach is None else [each.vlan for each in reach.segments])
+        return tuple(sorted(vlans))
+
+    def find(self, device: GuestDevice) -> GuestDevice | None:
+        """Return this state's version of a device. A copy on the same node takes precedence."""
+        versions = [each for each in self.devices if (each.guest, each.name) == (device.guest, device.name)]
+        return max(versions, key=lambda each: each.node == device.node, default=None)
 
 
-def _problem(device: GuestDevice, node: str, old: GuestPaths, new: GuestPaths) -> str:
-    old_host, new_host = old.state.hosts[node], new.state.hosts[node]
-    if device.bridge in old_host.device.bridges and device.bridge not in new_host.device.bridges:
-        return f"{node} no longer has that bridge"
-    old_attachments = old_host.tracer.from_guest(device.bridge, device.tags)
-    new_attachments = new_host.tracer.from_guest(device.bridge, device.tags)
-    before, after = old.reach(node, old_attachments), new.reach(node, new_attachments)
-    if after is None or (before is not None and not before.segments):
-        return ""
-    if not after.segments:
-        place = next(iter(after.dropping_ports), node)
-        return f"{place} no longer forwards its frames"
-    if before is not None and old.has_exit(before.segments) and not new.has_exit(after.segments):
-        return "that network no longer reaches a router or an uplink"
-    return ""
+class GuestCheck:
+    """Requires that the existing devices keep their networks, and that the new devices work."""
+
+    def __init__(self, needs: NeedsCheck, old_site: Site, new_site: Site) -> None:
+        self._old = _Network(needs.old, old_site)
+        self._new = _Network(needs.new, new_site)
+        self._has_sdn = any(file.kind == "vnets.cfg" for file in proxmox_files(new_site).values())
+
+    def findings(self) -> Iterator[_Finding]:
+        """Yield the faults, losses and doubts of all devices."""
+        yield from self._new_vnets()
+        for device in self._old.devices:
+            if self._new.find(device) is None:
+                loss = self._loss(device, device, "is removed")
+                yield PossibleLoss(file=device.file, line=device.line, reason=loss.reason, loss=loss)
+        for device in self._new.devices:
+            earlier = self._old.find(device)
+            findings: list[_Finding] = []
+            for node in self._new.nodes(device):
+                if earlier is None or _settings(earlier) != _settings(device):
+                    findings += self._edited_device(device, earlier, node)
+                elif node in self._old.state.running:
+                    findings += self._unchanged_device(device, node)
+            faults = [finding for finding in findings if isinstance(finding, FaultyLine)]
+            yield from faults[:1] or dict.fromkeys(findings)
+
+    def _new_vnets(self) -> Iterator[Unverified]:
+        """Require that the known switch ports carry the VLAN of each new or changed VNet."""
+        if GUEST_VLANS in self._new.state.setting.ignored:
+            return
+        for key, vnet in self._new.vnets.items():
+            earlier = self._old.vnets.get(key)
+            is_unchanged = earlier is not None and _settings(earlier) == _settings(vnet)
+            if is_unchanged or self._new.state.hosts[vnet.node].configuration is None:
+                continue
+            if reach := self._new.reach(vnet, vnet.node):
+                yield from self._uplink_findings(vnet, vnet.node, reach)
+            elif self._new.state.switches:
+                yield _unknown_port(vnet, vnet.node)
+
+    def _unchanged_device(self, device: GuestDevice, node: str) -> Iterator[_Finding]:
+        old, new = self._old, self._new
+        before, after = old.reach(device, node), new.reach(device, node)
+        removed = old.state.hosts[node].device.bridges.keys() - new.state.hosts[node].device.bridges.keys()
+        if device.bridge in removed:
+            yield _fault(device, f"{node} no longer has that bridge")
+        elif after is None:
+            if any(_is_pruned(tag, old.state, new.state) for tag in device.tags):
+                yield _unknown_port(device, node)
+        elif not after.segments:
+            if before is None or before.segments:
+                yield _fault(
+                    device, f"{next(iter(after.dropping_ports), node)} no longer forwards its frames"
+                )
+        elif before and old.paths.has_exit(before.segments) and not new.paths.has_exit(after.segments):
+            yield _fault(device, "that network no longer reaches a router or an uplink")
+        elif before and before.segments and old.vlans(device) != new.vlans(device):
+            yield self._loss(device, device, f"leaves {format_vlans(old.vlans(device))}")
+
+    def _edited_device(
+        self, device: GuestDevice, earlier: GuestDevice | None, node: str
+    ) -> Iterator[_Finding]:
+        host, reach = self._new.state.hosts[node], self._new.reach(device, node)
+        if options := _unevaluated_options(device, earlier):
+            yield _doubt(device, f"its option {min(options)} is not evaluated")
+        if device.bridge not in host.device.bridges:
+            # SDN generates further bridges, which usually have other names.
+            is_certain = host.configuration and device.bridge.startswith("vmbr") and not self._has_sdn
+            report = _fault if is_certain else _doubt
+            yield report(device, f"the network files of {node} do not define that bridge")
+        elif reach is None:
+            yield _unknown_port(device, node)
+        elif host.device.bridges[device.bridge].ports:
+            yield from self._uplink_findings(device, node, reach)
+        for problem in self._address_problems(device, reach):
+            yield _fault(device, problem)
+        if earlier is None:
+            return
+        old_vlans = self._old.vlans(earlier)
+        if not old_vlans:
+            yield _doubt(device, "the other users of its previous network are unknown")
+        elif reach is not None and old_vlans != self._new.vlans(device):
+            yield self._loss(device, earlier, f"leaves {format_vlans(old_vlans)}")
+
+    def _uplink_findings(self, device: GuestDevice, node: str, reach: GuestReach) -> Iterator[Unverified]:
+        if reach.dropping_ports or not reach.segments:
+            yield _fault(device, f"{next(iter(reach.dropping_ports), node)} does not forward its frames")
+        elif (
+            not self._new.paths.has_exit(reach.segments)
+            and GUEST_VLANS not in self._new.state.setting.ignored
+        ):
+            remedy = f"add it to the uplink, or add --ignore-need {GUEST_VLANS} if it needs no router"
+            yield EndangeredNeed.instead_of(_doubt(device, "that network has no router or uplink"), remedy)
+
+    def _address_problems(self, device: GuestDevice, reach: GuestReach | None) -> Iterator[str]:
+        state, address = self._new.paths.state, _static_address(device)
+        for other in self._new.devices:
+            if other.guest == device.guest or (other.bridge, other.tags) != (device.bridge, device.tags):
+                continue
+            has_same_mac = device.mac_address and device.mac_address == other.mac_address
+            if has_same_mac or (address and address == _static_address(other)):
+                yield f"guest {other.guest} has the same address"
+        if address is None or reach is None or not reach.segments:
+            return
+        if state.owner_of(address.ip) or address.ip in state.switching.address_owners:
+            yield f"another device has its address {address.ip}"
+        routers = {
+            each.segment for each in state.switching.vlan_interfaces if address.ip in each.address.network
+        }
+        if routers and routers.isdisjoint(state.switching.domain(reach.segments)):
+            yield f"its subnet {address.network} is in another VLAN"
+
+    def _loss(self, device: GuestDevice, earlier: GuestDevice, event: str) -> ConnectivityLoss:
+        return ConnectivityLoss(
+            device=device.guest,
+            port=device.name,
+            vlans=self._old.vlans(earlier),
+            reason=f"{device.name} of guest {device.guest} {event}",
+            responsible=(Culprit(file=device.file, line=device.line, change=""),),
+        )
+
+
+def _settings(device: GuestDevice) -> GuestDevice:
+    return device._replace(file="", line=0)
+
+
+def _static_address(device: GuestDevice) -> IPv4Interface | None:
+    try:
+        return IPv4Interface(device.options.get("ip", ""))
+    except ValueError:
+        return None
+
+
+def _unevaluated_options(device: GuestDevice, earlier: GuestDevice | None) -> set[str]:
+    """Return the changed options of an existing device, or the unusual options of a new device."""
+    if earlier is not None:
+        return {key for key, _ in device.options.items() ^ earlier.options.items()} - {"queues"}
+    keys = set()
+    for key, value in device.options.items():
+        if key not in _PLAIN_OPTIONS and value.lower() not in {device.mac_address, "auto", "dhcp"}:
+            keys.add(key)
+    address, gateway = _static_address(device), parse_address(device.options.get("gw", ""))
+    if "gw" in device.options and not (address and gateway and gateway in address.network):
+        keys.add("gw")
+    return keys
+
+
+def _is_pruned(vlan: int, old: SiteState, new: SiteState) -> bool:
+    """Return whether any switch port stops carrying a VLAN."""
+    for name, before in old.switches.items():
+        after = new.switches.get(name, before)
+        for port in before.ports:
+            if vlan in carried_vlans(before.group(port)) and vlan not in carried_vlans(after.group(port)):
+                return True
+    return False
+
+
+def _describe(device: GuestDevice, problem: str) -> str:
+    network = f"VLAN {device.tags[0]} on {device.bridge}" if device.tags else device.bridge
+    subject = f"guest {device.guest}" if device.guest else f"the VNet {device.name}"
+    return f"{subject} uses {network}, but {problem}"
+
+
+def _fault(device: GuestDevice, problem: str) -> Unverified:
+    return FaultyLine(file=device.file, line=device.line, reason=_describe(device, problem), title="Guests")
+
+
+def _doubt(device: GuestDevice, problem: str) -> Unverified:
+    return Unverified(file=device.file, line=device.line, reason=_describe(device, problem), needs_input=True)
+
+
+def _unknown_port(device: GuestDevice, node: str) -> Unverified:
+    reason = _describe(device, f"the unknown switch port of {node} may not carry that network")
+    code = AssumptionCode.NODE_PLACEMENT
+    return EndangeredNeed(file=device.file, line=device.line, reason=reason, code=code, needs_input=True)

@@ -26,7 +26,8 @@ def revise_migration(
     old, new = sites
     networks = {}
     for before, after in pair_files(old.files, new.files):
-        if before and after and (network := new_migration_network(before.member, after.member)):
+        earlier = before.member if before else None
+        if after and (network := new_migration_network(earlier, after.member)):
             networks[str(after.path)] = network
     for finding in findings:
         if isinstance(finding, Unverified) and finding.file in networks:

@@ -24,15 +24,16 @@ _SERVER_KEYS = frozenset(
 
 
 def new_server_lines(needs: NeedsCheck, changes: Sequence[SettingChange]) -> set[tuple[str, int]]:
-    """Return the lines that add a known, reachable qnetd. The simulation of corosync evaluates its votes."""
+    """Return the lines that add or move a known, reachable qnetd. The simulation evaluates its votes."""
     old, new, need = needs.old.config, needs.new.config, needs.after.needs.get("qdevice")
-    if old.quorum.device is not None or new.quorum.device is None or len(old.nodes) != len(new.nodes):
+    if new.quorum.device is None or len(old.nodes) != len(new.nodes):
         return set()
     if need is None or need.health is not Health.HEALTHY or not _is_known(needs, new.quorum.device.host):
         return set()
+    keys = _SERVER_KEYS if old.quorum.device is None else {("quorum.device.net", "host")}
     lines = set()
     for change in changes:
-        if change.setting.is_used and clause_key(change.setting.clause) in _SERVER_KEYS:
+        if change.setting.is_used and clause_key(change.setting.clause) in keys:
             lines.add((change.setting.file, change.setting.line.number))
     return lines
 

@@ -1,188 +1,237 @@
-"""Find the storage servers that NEW still configures, but that a node no longer reaches."""
+"""Require that the nodes keep the storage servers that NEW still configures, and reach the new servers."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from ipaddress import IPv4Address
+from functools import cached_property
+from ipaddress import IPv4Network, IPv6Network
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.packets import denies_packet, first_packet, reply_to
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
-from multicast_harness._internal.changes.needs.switching import ActivePort, outer_tag
+from multicast_harness._internal.ingest.address_references import address_references
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.site_network.hosts import NextHop
-from multicast_harness._internal.ingest.storage_files import StorageServer, read_storage_servers
-from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.ingest.storage_files import NFS_PORT, StorageServer, read_storage_servers
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.devices import AclEntry
-from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
-from .switch_guards import routed_filters
+from .nfs_exports import denies_mount
+from .stale_references import RemovedAddresses
+from .storage_paths import blocking_firewalls, list_denials, lost_path, may_lose_any_server
 
-_REMOTE_SERVER = IPv4Address("203.0.113.1")
-_Filters = set[tuple[tuple[AclEntry, ...], bool]]
-"""The access lists on a path, and whether each applies to the requests rather than the replies."""
-
-
-def storage_findings(needs: NeedsCheck, old_site: Site, new_site: Site) -> Iterator[Unverified]:
-    """Yield the most serious finding for each server of both versions that a node loses, or may lose."""
-    existing = {server.host for server in read_storage_servers(old_site.inputs)}
-    nodes = [host.name for host in configured_nodes(needs.old) if host.name in needs.new.running]
-    findings: dict[str, Unverified] = {}
-    for server in read_storage_servers(new_site.inputs):
-        for node in nodes:
-            is_client = not server.nodes or match_device_name(node, server.nodes)
-            is_open = server.host in existing and not isinstance(findings.get(server.host), FaultyLine)
-            if is_client and is_open and (finding := _evaluate(needs, node, server)):
-                findings[server.host] = finding
-    yield from findings.values()
+_Finding = Unverified | Assumption
 
 
-def _evaluate(needs: NeedsCheck, node: str, server: StorageServer) -> Unverified | None:
-    reason = f"{node} may lose the storage server {server.host}"
-    doubt = EndangeredNeed(file=server.file, line=server.line, reason=reason, needs_input=True)
-    address = parse_address(needs.new.hosts[node].names.get(server.host, server.host))
+class StorageCheck:
+    """Compares each storage of each node with its version in OLD."""
+
+    def __init__(self, needs: NeedsCheck, old_site: Site, new_site: Site) -> None:
+        self._needs, self._old_site, self._new_site = needs, old_site, new_site
+        self._old_servers = list(read_storage_servers(old_site.inputs))
+
+    def findings(self) -> Iterator[_Finding]:
+        """Yield one fault for each storage that a node cannot use, and the doubts about the others."""
+        copies: dict[StorageServer, StorageServer] = {}
+        for server in read_storage_servers(self._new_site.inputs):
+            copies.setdefault(server._replace(file="", line=0), server)
+        for server in copies.values():
+            findings: list[_Finding] = []
+            for host in configured_nodes(self._needs.new):
+                findings += self._evaluate(host.name, server)
+            faults = [finding for finding in findings if isinstance(finding, FaultyLine)]
+            yield from faults[:1] or findings
+
+    def _evaluate(self, node: str, server: StorageServer) -> Iterator[_Finding]:
+        needs = self._needs
+        versions = [old for old in self._old_servers if old.name == server.name and _is_client(node, old)]
+        if node not in needs.old.running or needs.old.hosts[node].configuration is None:
+            versions = []
+        earlier = max(versions, key=lambda old: old.host == server.host, default=None)
+        if not _is_client(node, server):
+            if earlier and server.file.endswith("storage.cfg"):
+                yield _doubt(server, f"{node} no longer uses the storage {server.name}")
+            return
+        before = _connection(needs.old, node, earlier) if earlier else None
+        after = _connection(needs.new, node, server)
+        if after is None:
+            is_unchanged = earlier is not None and earlier.host == server.host and before is None
+            if not is_unchanged or may_lose_any_server(needs, node, server.port, self._edited_addresses):
+                doubt = _doubt(server, f"{node} may not reach the storage server {server.host}")
+                remedy = f"add {server.host} to the nodes' /etc/hosts in OLD and NEW"
+                yield EndangeredNeed.instead_of(replace(doubt, code=AssumptionCode.NAME_RESOLUTION), remedy)
+            return
+        yield from self._compare_paths(server, before, after)
+        if before != after:
+            yield from self._locate(server, after)
+            if before is not None:
+                yield from self._compare_servers(server, before, after)
+            elif earlier is not None:
+                yield _doubt(server, f"the input does not show the previous address of {earlier.host}")
+
+    def _compare_paths(
+        self, server: StorageServer, before: Connection | None, after: Connection
+    ) -> Iterator[Unverified]:
+        """Yield the obstacles on the path to a server, unless OLD has them too."""
+        needs, node = self._needs, after.sender
+        if before == after and (problem := lost_path(needs, after)):
+            yield _fault(server, node, problem)
+        known = set(_rejections(needs.before, self._old_site, before, server.path)) if before else set()
+        for problem in _rejections(needs.after, self._new_site, after, server.path):
+            if problem not in known:
+                yield _fault(server, node, problem)
+        old_firewalls = blocking_firewalls(needs.old, before) if before else {}
+        for host in sorted(blocking_firewalls(needs.new, after).keys() - old_firewalls.keys()):
+            yield _doubt(server, f"the firewall of {host} may drop connections to {server.host}")
+        old_denials = list_denials(needs.before, before) if before else []
+        if sum(list_denials(needs.after, after)) > sum(old_denials):
+            doubt = _doubt(server, f"{node} may lose the storage server {server.host}")
+            remedy = 'permit it in the access lists, or describe only its port as "storage"'
+            yield EndangeredNeed.instead_of(doubt, remedy)
+        if _has_other_mtu(needs.new, after) and before and not _has_other_mtu(needs.old, before):
+            doubt = _doubt(server, f"{node} and the storage server {server.host} get different MTUs")
+            yield EndangeredNeed.instead_of(doubt, "give the server and the nodes the same MTU")
+
+    def _locate(self, server: StorageServer, connection: Connection) -> Iterator[_Finding]:
+        """Decide whether a server can be at an address that a node begins to use."""
+        state, node, address = self._needs.new, connection.sender, connection.destination
+        host = state.hosts[node]
+        hop = host.next_hop(address)
+        subnets = [own.value.network for own in host.addresses if address in own.value.network]
+        is_in_use = any(old.host == server.host for old in self._old_servers)
+        if hop is None and not host.has_unknown_address and not host.find(address):
+            yield _fault(server, node, "it has no route to that address")
+        elif hop is None or not subnets:
+            if _is_in_unrouted_subnet(state, address) and not host.has_unknown_address and hop is not None:
+                yield _fault(server, node, "it is not in the server's subnet, which has no known router")
+            elif not is_in_use or any(_is_on_link(state, peer, address) for peer in state.running):
+                yield _doubt(server, f"{node} needs a router to reach the storage server {server.host}")
+        elif address in state.switching.address_owners:
+            yield _fault(server, node, "a switch has that address")
+        elif subnets[0].num_addresses > 2 and address in {subnets[0][0], subnets[0][-1]}:
+            yield _fault(server, node, f"that is not a host address in {subnets[0]}")
+        elif state.owner_of(address) in state.running and not is_in_use:
+            yield _doubt(server, f"the new storage server {server.host} is a node")
+        elif not _known_owner(state, address) and not is_in_use:  # The needs trace the other paths.
+            yield self._unknown_server(server, node, hop.interface)
+
+    def _unknown_server(self, server: StorageServer, node: str, interface: str) -> _Finding:
+        state = self._needs.new
+        entry = self._needs.after.tracer.entrance(state.hosts[node], interface)
+        if (
+            entry.is_guess
+            or not entry.segments
+            or any(each.switch not in state.switches for each in entry.segments)
+        ):
+            return _doubt(server, f"the input does not show the network of the storage server {server.host}")
+        edges = EdgePorts(state)
+        reached = edges.reached_from(entry.segments)
+        if not reached:
+            return _fault(server, node, f"{interface} reaches no port that may lead to it")
+        if edges.to_storage(reached):
+            return _doubt(
+                server, f"the storage server is assumed to have the address {server.host}"
+            ).out_of_scope()
+        doubt = _doubt(
+            server, f"{interface} of {node} reaches no port that is known to lead to {server.host}"
+        )
+        return EndangeredNeed.instead_of(doubt, 'add the VLAN and the word "storage" to the server\'s port')
+
+    def _compare_servers(
+        self, server: StorageServer, before: Connection, after: Connection
+    ) -> Iterator[Unverified]:
+        """Require that the new address of a storage belongs to the same server."""
+        old, new, node = self._needs.old, self._needs.new, after.sender
+        old_owner, new_owner = _known_owner(old, before.destination), _known_owner(new, after.destination)
+        is_removed = before.destination in RemovedAddresses(old, new)
+        if old_owner and old_owner != new_owner and (is_removed or new_owner in new.running):
+            yield _fault(server, node, f"{old_owner} does not have that address")
+        # An unknown server is taken to follow its subnet if it keeps the last byte of its address.
+        follows_subnet = is_removed and before.destination.packed[-1] == after.destination.packed[-1]
+        is_same_server = old_owner == new_owner and (old_owner or follows_subnet)
+        if not is_same_server or before.port != after.port:
+            yield _doubt(
+                server, f"the input does not show that {server.host} provides the storage {server.name}"
+            )
+
+    @cached_property
+    def _edited_addresses(self) -> set[Address]:
+        """The addresses of unknown devices in the changed lines, such as those of firewall rules."""
+        old = {
+            (each.address, each.context, each.member.host)
+            for each in address_references(self._old_site.inputs)
+        }
+        new = {
+            (each.address, each.context, each.member.host)
+            for each in address_references(self._new_site.inputs)
+        }
+        return {address for address, _, _ in old ^ new if not self._needs.new.owner_of(address)}
+
+
+def _is_client(node: str, server: StorageServer) -> bool:
+    return not server.nodes or bool(match_device_name(node, server.nodes))
+
+
+def _connection(state: SiteState, node: str, server: StorageServer) -> Connection | None:
+    """Return the connection to a server, or None if the node's /etc/hosts lacks its name."""
+    address = parse_address(state.hosts[node].names.get(server.host, server.host))
     if address is None:
-        if not _may_lose_any_server(needs, node, server.port):
-            return None
-        remedy = f"add {server.host} to the nodes' /etc/hosts in OLD and NEW"
-        return replace(doubt, code=AssumptionCode.NAME_RESOLUTION, remedy=remedy)
-    connection = Connection(sender=node, receiver="", destination=address, port=server.port)
-    before, after = _denials(needs.before, connection), _denials(needs.after, connection)
-    problem = _problem(needs, connection)
-    if after and all(after) and not all(before):
-        problem = f"an access list denies connections to TCP port {server.port}"
-    if problem:
-        reason = f"{node} loses the storage server {server.host}, because {problem}"
-        return FaultyLine(file=server.file, line=server.line, reason=reason)
-    if sum(after) > sum(before):
-        return replace(doubt, remedy='permit it in the access lists, or describe only its port as "storage"')
-    return None
+        return None
+    return Connection(sender=node, receiver="", destination=address, port=server.port)
 
 
-def _may_lose_any_server(needs: NeedsCheck, node: str, port: int) -> bool:
-    """Try a remote server, and one at each end of the node's subnets. Any new access list may deny it."""
-    samples: list[Address] = [_REMOTE_SERVER]
-    for own in needs.old.hosts[node].addresses:
-        samples += [own.value.network[0], own.value.network[-1]]
-    for address in samples:
-        connection = Connection(sender=node, receiver="", destination=address, port=port)
-        known = list(_filters_by_path(needs.before, connection))
-        has_new_list = any(path and path not in known for path in _filters_by_path(needs.after, connection))
-        if has_new_list or _problem(needs, connection):
-            return True
-    return False
+def _rejections(assessment: Assessment, site: Site, connection: Connection, path: str) -> Iterator[str]:
+    """Describe each filter that certainly rejects a connection or a mount."""
+    state = assessment.state
+    denials = list_denials(assessment, connection)
+    if denials and all(denials):
+        yield f"an access list denies connections to TCP port {connection.port}"
+    for host, is_certain in blocking_firewalls(state, connection).items():
+        if is_certain:
+            yield f"the firewall of {host} drops connections to TCP port {connection.port}"
+    if connection.port == NFS_PORT and denies_mount(
+        site, state, connection.sender, connection.destination, path
+    ):
+        yield "the server's exports do not include its address"
 
 
-def _problem(needs: NeedsCheck, connection: Connection) -> str:
-    node, address = connection.sender, connection.destination
-    old_host, new_host = needs.old.hosts[node], needs.new.hosts[node]
-    before, after = old_host.next_hop(address), new_host.next_hop(address)
-    if before is None or old_host.find(address) or new_host.has_unknown_address:
-        return ""
-    if new_host.find(address):
-        return "it has the same address"
-    if after is None:
-        return "it has no route to that address"
-    if _is_filtered(needs.new, connection, after) and not _is_filtered(needs.old, connection, before):
-        return f"its firewall drops connections to TCP port {connection.port}"
-    return _link_problem(needs, node, before, after) if before.address == address else ""
+def _known_owner(state: SiteState, address: Address) -> str:
+    owner = state.owner_of(address)
+    return owner if owner and state.hosts[owner].configuration else ""
 
 
-def _is_filtered(state: SiteState, connection: Connection, hop: NextHop) -> bool:
-    firewall = state.firewall(connection.sender)
-    packet = replace(first_packet(connection, hop.source), interface=hop.interface)
-    return firewall is not None and firewall.decide(Direction.OUT, packet).passes is False
+def _is_on_link(state: SiteState, node: str, address: Address) -> bool:
+    return any(address in own.value.network for own in state.hosts[node].addresses)
 
 
-def _denials(assessment: Assessment, connection: Connection) -> list[bool]:
-    """Return for each possible path to a server whether an access list denies a connection."""
-    hop = assessment.state.hosts[connection.sender].next_hop(connection.destination)
-    if hop is None:
-        return []
-    request = first_packet(connection, hop.source)
-    packets = {True: request, False: reply_to(request)}
-    denials = []
-    for filters in _filters_by_path(assessment, connection):
-        is_denied = any(denies_packet(entries, packets[is_request]) for entries, is_request in filters)
-        denials.append(is_denied)
-    return denials
+def _is_in_unrouted_subnet(state: SiteState, address: Address) -> bool:
+    """Return whether an address is in a subnet of the nodes that has neither a gateway nor a switch."""
+    routers = set(state.switching.address_owners)
+    subnets: set[IPv4Network | IPv6Network] = set()
+    for host in configured_nodes(state):
+        routers.update(route.gateway for route in host.routes if route.gateway)
+        subnets.update(own.value.network for own in host.addresses if address in own.value.network)
+    return any(all(router not in subnet for router in routers) for subnet in subnets)
 
 
-def _filters_by_path(assessment: Assessment, connection: Connection) -> Iterator[_Filters]:
-    """Yield the access lists on each possible path from a node to a server, or to its gateway."""
-    state, host = assessment.state, assessment.state.hosts[connection.sender]
-    hop = host.next_hop(connection.destination)
-    if hop is None or host.find(connection.destination):
-        return
-    is_routed = hop.address != connection.destination
-    vlans = {segment.vlan for segment in assessment.tracer.entrance(host, hop.interface).segments}
-    at_gateway: _Filters = set()
-    for _, vlan, _, vlan_filter in routed_filters(assessment, host):
-        if is_routed and vlan in vlans:
-            at_gateway.add((vlan_filter.entries, vlan_filter.routed == "in"))
-    for ports in _paths(state, host.name, hop, is_routed=is_routed):
-        filters = set(at_gateway)
-        for position, port in enumerate(ports):
-            is_ingress = position % 2 == 0
-            for acl, is_request in ((port.acl_in, is_ingress), (port.acl_out, not is_ingress)):
-                if acl is not None:
-                    filters.add((tuple(acl.entries), is_request))
-        yield filters
+def _has_other_mtu(state: SiteState, connection: Connection) -> bool:
+    """Return whether a node and a known server in its subnet have different MTUs."""
+    host, address = state.hosts[connection.sender], connection.destination
+    hop, server = host.next_hop(address), state.hosts.get(_known_owner(state, address))
+    if hop is None or hop.address != address or server is None:
+        return False
+    own = server.find(address)
+    return own is not None and server.tracer.mtu(own.interface) != host.tracer.mtu(hop.interface)
 
 
-def _paths(state: SiteState, node: str, hop: NextHop, *, is_routed: bool) -> Iterator[list[ActivePort]]:
-    """Yield the ports from a node to each place at which its next hop may be."""
-    edges, owner = EdgePorts(state), state.owner_of(hop.address)
-    for port, start in _host_ports(state, node, hop.interface):
-        ends: list[tuple[ActivePort, Segment | None]] = []
-        if owner and (own := state.hosts[owner].find(hop.address)):
-            ends += _host_ports(state, owner, own.interface)
-        elif hop.address not in state.switching.address_owners:
-            reached = edges.reached_from([start])
-            described = edges.upstream(reached) if is_routed else edges.to_storage(reached)
-            ends += [(far, far.segment(tag)) for far, tag in described or reached]
-        if not ends:
-            yield [port]
-        for far, end in ends:
-            if end is not None and (links := state.switching.path(start, end)) is not None:
-                yield [port, *links, far]
+def _fault(server: StorageServer, node: str, problem: str) -> FaultyLine:
+    reason = f"{node} cannot use the storage server {server.host}, because {problem}"
+    return FaultyLine(file=server.file, line=server.line, reason=reason)
 
 
-def _host_ports(state: SiteState, host: str, interface: str) -> Iterator[tuple[ActivePort, Segment]]:
-    for path in state.hosts[host].exits.get(interface, ()):
-        for _, port in state.switching.carriers(host, path.uplink):
-            if segment := port.segment(outer_tag(path)):
-                yield port, segment
-
-
-def _link_problem(needs: NeedsCheck, node: str, before: NextHop, after: NextHop) -> str:
-    """Return why a node loses a server in one of its subnets, which keeps its port and its tag."""
-    old, new = needs.old, needs.new
-    if after.address != before.address:
-        had_gateway = any(route.interface == before.interface for route in old.hosts[node].routes)
-        is_routed = any(before.address in own.address.network for own in new.switching.vlan_interfaces)
-        return "" if had_gateway or is_routed else "it leaves the server's subnet, which has no known router"
-    old_entry = needs.before.tracer.entrance(old.hosts[node], before.interface)
-    new_entry = needs.after.tracer.entrance(new.hosts[node], after.interface)
-    owner = old.owner_of(before.address)
-    if owner or old_entry.is_guess or new_entry.is_guess:
-        return ""  # The needs trace the path to a known host.
-    old_edges, new_edges = EdgePorts(old), EdgePorts(new)
-    edges = old_edges.reached_from(old_entry.segments)
-    candidates = old_edges.to_storage(edges) or edges
-    reached = new_edges.reached_from(new_entry.segments)
-    # The server may follow the nodes to another VLAN or port.
-    kept_ports = {edge.port.key for edge in reached}
-    if not candidates or new_edges.to_storage(reached):
-        return ""
-    if any(edge.port.key in kept_ports for edge in candidates):
-        return ""
-    return f"{after.interface} no longer reaches {candidates[0].port.title}"
+def _doubt(server: StorageServer, reason: str) -> Unverified:
+    return Unverified(file=server.file, line=server.line, reason=reason, needs_input=True)

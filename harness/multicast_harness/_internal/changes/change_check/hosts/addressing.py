@@ -34,7 +34,8 @@ class AddressComparison:
         if reason := self._describe_lost_route(before, after):
             yield HostDifference(Severity.LOSS, interface="", subject="routes", reason=reason)
         elif reason := self._describe_risky_route(before, after):
-            yield HostDifference(Severity.UNVERIFIED, interface="", subject="routes", reason=reason)
+            subject = "routes" if before - after else "second default route"
+            yield HostDifference(Severity.UNVERIFIED, interface="", subject=subject, reason=reason)
 
     def _describe_lost_route(self, before: Counter[str], after: Counter[str]) -> str:
         """Describe a lost default route or an unreachable gateway, or return an empty string."""

@@ -34,7 +34,7 @@ from ..blame import Blame, Culprit
 from ..cluster_check import ClusterComparison
 from ..host_ports import HostPorts
 from ..inputs.snapshot_files import UNNAMED_HOST
-from ..inventory import Inventory
+from ..inventory import Inventory, names_any
 from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
 from ..losses import ConnectivityLoss, MovedGateway
 from ..pairing import DevicePair
@@ -104,12 +104,23 @@ def host_findings(
             _surroundings(name, pair, pairs, inventory),
             firewall_words=firewall_words,
             card_names=current_card_names(name, old_site),
+            relabelled_cards=set(_relabelled_cards(name, pairs)),
             vnets=vnets,
             packet_limits=packet_limits,
             matched_bonds={bond for source, bond in matched_bonds if source == pair.new.ledger.source},
         )
         host = _HostChange(pair, old=file_of[id(pair.old)], new=file_of[id(pair.new)])
         yield from host.findings(host_changes, surroundings, is_routed=is_routed)
+
+
+def _relabelled_cards(host: str, pairs: Sequence[DevicePair]) -> Iterator[tuple[str, str]]:
+    """Yield each word that is replaced in the description of a host's switch port, with its replacement."""
+    for pair in pairs:
+        for name, port in pair.old.device.ports.items():
+            before = re.findall(r"[^\W_]+", port.description)
+            after = re.findall(r"[^\W_]+", pair.new.device.ports.get(name, port).description)
+            if before != after and len(before) == len(after) and names_any(port.description, [host]):
+                yield from zip(before, after, strict=True)
 
 
 def _files_by_configuration(files: Sequence[InputFile]) -> dict[int, InputFile]:

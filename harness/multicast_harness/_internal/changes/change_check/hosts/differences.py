@@ -57,6 +57,7 @@ class Surroundings:
     """The bridge and the VLAN of each VNet after the change."""
     carried_vlans: Mapping[str, frozenset[int]] = field(default_factory=dict)
     """The VLANs that the switch port of each card carries before the change, if that port is known."""
+    relabelled_cards: Collection[tuple[str, str]] = ()
     card_names: Mapping[str, str] = field(default_factory=dict)
     """The name that each renamed card already has according to an archive, by its name in the old files."""
     disabled_cards: Collection[str] = ()

@@ -11,6 +11,7 @@ from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
     parse_sdn_file,
     rejected_vnets,
 )
+from multicast_harness._internal.ingest.guest_files import GuestDevice
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.site.vlan_ranges import vlans
@@ -64,6 +65,29 @@ def _removed_section(section: Section, *, has_guests: bool, has_vnets: bool) -> 
         yield _loss(section, culprit)
     elif not has_vnets:
         yield unverified_at(culprit, f"the input lacks {_VNETS}")
+
+
+def vnet_devices(site: Site, nodes: Collection[str]) -> Iterator[GuestDevice]:
+    """Yield each VNet of a VLAN zone on each of its nodes, as a tagged device on the zone's bridge."""
+    sections = _sections(_parse(proxmox_files(site)))
+    zones = {section.name: section for section in sections if section.kind == "vlan"}
+    for vnet in sections:
+        zone = zones.get(vnet.value("zone"))
+        if zone is None:
+            continue
+        title = culprit_at(vnet.title, "")
+        for node in nodes:
+            if not zone.value("nodes") or node in re.split(r"[,;\s]+", zone.value("nodes")):
+                yield GuestDevice(
+                    guest="",
+                    node=node,
+                    bridge=zone.value("bridge"),
+                    tags=vlans(vnet.value("tag")) or (),
+                    file=title.file,
+                    line=title.line,
+                    name=vnet.name,
+                    options={},
+                )
 
 
 def vnet_vlans(site: Site) -> set[tuple[str, int]]:

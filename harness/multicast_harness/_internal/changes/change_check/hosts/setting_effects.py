@@ -77,7 +77,8 @@ EFFECTS: Mapping[str, SettingEffect] = {
 REMEDIES = {
     "miimon": f"set miimon to a value from 1 to {BRIEF_DELAY_MS}",
     "min_links": "keep the previous minimum number of links",
-    "name": "correct the card's name, or add an archive to OLD that shows the renamed card",
+    "name": "correct the card's name, or show the renamed card in its port's description or in an archive",
+    "second default route": "remove the second gateway, or give it a higher metric",
     "master": "make the interface a port of only one bond or bridge",
 }
 """The steps for the settings that can take a node's uplink down, whose acceptance is not advised."""

@@ -100,7 +100,9 @@ class HostComparison:
             if old in self._site.card_names:
                 continue  # The card already has its new name.
             reason = f"{old} is replaced with {new}, which works only if the card is renamed at the same time"
-            yield HostDifference(Severity.UNVERIFIED, interface=old, subject="name", reason=reason)
+            is_planned = (old, new) in self._site.relabelled_cards and not self._is_still_named(old)
+            severity = Severity.ASSUMED if is_planned else Severity.UNVERIFIED
+            yield HostDifference(severity, interface=old, subject="name", reason=reason)
         for name in orphaned_cards(self._old_tracer, self._new_tracer):
             reason = f"{name} is still in use, although its own definition is renamed or replaced"
             yield HostDifference(

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
+from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans
@@ -14,6 +15,8 @@ from ..host_ports import HostPorts
 from ..inventory import Inventory
 from ..line_diff import SettingChange, Unverified
 from ..losses import ConnectivityLoss, MlagMismatch
+from ..pairing import DevicePair
+from ..rejections import Rejection
 from .change import SwitchChange
 from .fabric import JUMBO, End, is_enabled
 from .spanning_tree import statements
@@ -327,3 +330,18 @@ def _is_withdrawn(switch: SwitchChange, lag: str, member: str) -> bool:
     if port is None or port.is_down or port.lag == lag:
         return True
     return switch.old_ports[lag].bundling == "lacp" and not port.lag
+
+
+def minimum_links_rejections(pairs: Iterable[DevicePair]) -> Iterator[Rejection]:
+    """Yield the added statements that require more links than their LAG has members."""
+    for pair in pairs:
+        for change in pair.changes:
+            setting = change.setting
+            match = _MIN_LINKS.search(setting.clause.text)
+            if match is None or change.kind != "added" or is_negated(setting.clause):
+                continue
+            for lag in filter(None, map(pair.new.device.lags.get, setting.subjects)):
+                # Some platforms count the members on both peers of an MLAG.
+                if not lag.mlag and not lag.is_down and int(match[1]) > len(lag.members) > 0:
+                    reason = f"{lag.name} needs {match[1]} links, but has only {len(lag.members)}"
+                    yield Rejection.at("Link aggregation", reason, setting.file, setting.line.number)

@@ -17,7 +17,7 @@ from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from ..blame import Culprit
 from ..line_diff import SettingChange, Unverified
-from ..losses import ConnectivityLoss, PossibleLoss, PrunedVlans
+from ..losses import ConnectivityLoss, PossibleLoss, PrunedVlans, ReplacedVlans
 from .change import SwitchChange
 from .fabric import is_enabled
 from .multicast_settings import has_same_multicast
@@ -117,6 +117,8 @@ def _findings(removals: Sequence[Removal], switches: Mapping[str, SwitchChange])
 
     if outcome is RemovalOutcome.LOST:
         kind = PrunedVlans if _is_pruned(switch, first.port, vlans) else ConnectivityLoss
+        if kind is PrunedVlans and _is_replaced(switch, port):
+            kind = ReplacedVlans
         yield kind(
             device=switch.name,
             port=port,
@@ -149,6 +151,14 @@ def _is_pruned(switch: SwitchChange, name: str, vlans: Sequence[int]) -> bool:
         return False
     carried = member_vlans(port)
     return bool(carried) and carried.isdisjoint(vlans)
+
+
+def _is_replaced(switch: SwitchChange, name: str) -> bool:
+    """Return whether a trunk keeps its description, but none of its VLANs."""
+    old, new = switch.old_ports.get(name), switch.new_ports[name]
+    if old is None or old.description != new.description:
+        return False
+    return len(member_vlans(old)) > 1 and member_vlans(old).isdisjoint(member_vlans(new))
 
 
 def _keeps_settings(switch: SwitchChange, port: str, vlan: int) -> bool:

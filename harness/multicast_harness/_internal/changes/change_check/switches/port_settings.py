@@ -175,6 +175,8 @@ def _member_risk(switch: SwitchChange, before: Port, after: Port, lags: LagChang
     if not is_enabled(switch.new_ports, before.lag):
         return None
     if after.is_down or after.lag != before.lag:
+        if _has_replacement(switch, before.lag, lags):
+            return None
         return _LagRisk(
             f"{name} no longer carries its share of {before.lag}, whose other members may be down",
             keys=("state",) if after.is_down else _LAG_KEYS,
@@ -183,6 +185,13 @@ def _member_risk(switch: SwitchChange, before: Port, after: Port, lags: LagChang
     if differing_keys := _differing_from_lag(switch, name):
         return _LagRisk(f"the settings of {name} no longer match its LAG", keys=differing_keys)
     return None
+
+
+def _has_replacement(switch: SwitchChange, lag: str, lags: LagChanges) -> bool:
+    """Return whether a LAG keeps its number of links, and all of them lead to the cards of one bond."""
+    before = [name for name in switch.old_ports[lag].members if is_enabled(switch.old_ports, name)]
+    after = [name for name in switch.new_ports[lag].members if (switch.name, name) in lags.matched_members]
+    return len(after) >= len(before) > 0
 
 
 def _standalone_risk(switch: SwitchChange, before: Port, after: Port, lags: LagChanges) -> _LagRisk | None:

@@ -25,6 +25,7 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
     Rule,
 )
 from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
+from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_lags import device_count, read_lag_count
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from ..line_diff import EndangeredNeed, SettingChange
@@ -50,6 +51,7 @@ _SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
 """The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
 _MIRROR_PORT = re.compile(r"destination (?:interface )?[^\s,]+$")
 """Matches the destination of a mirror session if it is a single port."""
+_PER_VLAN_FEATURES = ("snooping vlan", "inspection vlan", "arp-protect vlan")
 _NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
 
@@ -100,7 +102,23 @@ class UnstoredSettings:
             or self._keeps_all_lags(change)
             or self._only_marks(change)
             or self._is_generous_limit(change)
+            or self._lists_same_vlans_in_use(change)
         )
+
+    def _lists_same_vlans_in_use(self, change: SettingChange) -> bool:
+        """Return whether the VLAN list of a global feature only follows the deletion or creation of VLANs."""
+        clause, switch = change.setting.clause, self._switch
+        command, _, _ = clause.text.rpartition(" ")
+        rule = rule_for(clause)
+        if clause.context or rule is None or is_negated(clause) or not command.endswith(_PER_VLAN_FEATURES):
+            return False
+        before, after = _vlans_of(switch.pair.old, command), _vlans_of(switch.pair.new, command)
+        deleted = switch.old.vlans.keys() - switch.new.vlans.keys() - set(switch.pair.new.device.named)
+        created = switch.new.vlans.keys() - switch.old.vlans.keys()
+        # The trusted ports already serve other VLANs. ARP inspection would also drop static addresses.
+        may_extend = bool(before) and rule.effect is Effect.LIMITS
+        tolerated = created if may_extend else set()
+        return before != after and before - after <= deleted and after - before <= tolerated
 
     def _is_generous_limit(self, change: SettingChange) -> bool:
         """Return whether a statement sets a multicast bandwidth that ``port_findings`` accepts."""
@@ -165,10 +183,20 @@ class UnstoredSettings:
             if rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change):
                 remedy = "guard only access ports, and trunks whose description names a node"
                 return EndangeredNeed.instead_of(change.unverified(reason), remedy)
+            if self._distrusts_uplink(change):
+                return EndangeredNeed.instead_of(change.unverified(reason), "keep trusting the uplink")
             return change.unverified(reason)
         adds_guard = rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change)
         assumption = _NO_BPDUS if adds_guard else _NO_PATH_REMOVED
         return change.unverified(assumption).out_of_scope()
+
+    def _distrusts_uplink(self, change: SettingChange) -> bool:
+        """Return whether a possible link to a switch is no longer trusted by a feature that stays enabled."""
+        feature, _, keyword = change.setting.clause.text.rpartition(" ")
+        if keyword != "trust" or _is_turned_on(change):
+            return False
+        is_enabled = bool(_vlans_of(self._switch.pair.new, f"{feature} vlan"))
+        return is_enabled and any(map(self._may_lead_to_switch, change.setting.subjects))
 
     def _is_irrelevant(self, change: SettingChange, rule: Rule | None) -> bool:
         """Return whether a statement cannot affect the traffic that the switch forwards today."""
@@ -476,6 +504,16 @@ def _trailing_vlans(change: SettingChange) -> set[int] | None:
     _, _, last_word = change.setting.clause.text.rpartition(" ")
     vlans = listed_vlans(last_word)
     return None if vlans is None else set(vlans)
+
+
+def _vlans_of(configuration: Configuration, command: str) -> set[int]:
+    """Return the VLANs that all statements with a command list."""
+    vlans: set[int] = set()
+    for clause, _ in statements(configuration):
+        start, _, last_word = clause.text.rpartition(" ")
+        if start == command:
+            vlans.update(listed_vlans(last_word) or ())
+    return vlans
 
 
 def _is_filter(change: SettingChange, rule: Rule) -> bool:

@@ -31,7 +31,7 @@ _INTERNAL_NAME = re.compile(
     r"ceph|storage|iscsi|nfs|drbd|backup|migrat|cluster|corosync|\bring|heartbeat|repl|sync|isolat|private",
     re.IGNORECASE,
 )
-"""Matches the name of a VLAN that needs no router."""
+"""Matches the name of a VLAN for the nodes themselves. A guest in it is evaluated separately."""
 
 
 class GuestReach(NamedTuple):
@@ -201,6 +201,9 @@ def _lacks_vlan(node: str, reaches: dict[str, GuestReach]) -> bool:
 
 
 def _is_internal(state: SiteState, vlan: int) -> bool:
+    """Return whether a VLAN is only prepared for the nodes. A bridge that lists it indicates guests."""
+    if any(vlan in _listed_vlans(host) for host in configured_nodes(state)):
+        return False
     declarations = [switch.device.vlans.get(vlan) for switch in state.switches.values()]
     return any(_INTERNAL_NAME.search(declared.name) for declared in declarations if declared)
 

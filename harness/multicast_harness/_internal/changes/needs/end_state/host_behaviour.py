@@ -12,9 +12,12 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.host_settings.reloads import kept_mtus, kept_options
-from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings
+from multicast_harness._internal.site.host_settings.tool_doubts import guessed_settings, tool_doubts
 from multicast_harness._internal.site.host_settings.tools import Tool
+from multicast_harness._internal.site.hosts import HostNetwork
 from ..assessment import Assessment, NeedResult
 from ..cablings.snooping import question_about_flooding
 from .results import end_state_needs
@@ -59,6 +62,42 @@ def tool_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator[
         return
     reason = f"ifupdown2 is assumed, but with the original ifupdown, {effect}"
     yield AssumptionCode.USUAL_TOOL.assumption(file=source, reason=reason, reversed_by=Tool.IFUPDOWN.value)
+
+
+def tolerated_mtu_races(old: Assessment, new: Assessment) -> set[tuple[str, str]]:
+    """Return the file and the reason of each doubt about a bridge whose specified MTU may not apply.
+
+    Return nothing unless the needs are also met if all those bridges get the larger MTU of their ports.
+    Between unequal MTUs, TCP negotiates its segment size and knet discovers the path MTU.
+    """
+    if new.state.config.transport is not Transport.KNET:
+        return set()
+    doubts, raced_hosts = set(), []
+    for host in configured_nodes(new.state):
+        assert host.configuration is not None
+        network = host.device.network
+        interfaces = dict(network.interfaces)
+        for doubt in tool_doubts(host.device):
+            if doubt.code is not AssumptionCode.HOST_MTU or doubt.interface not in host.device.bridges:
+                continue
+            bridge = interfaces[doubt.interface]
+            port_mtu = min(host.tracer.mtu(port.name) for port in network.lower(bridge))
+            if bridge.mtu and bridge.mtu < port_mtu and _has_known_ports(new, host, bridge.name):
+                interfaces[bridge.name] = replace(bridge, mtu=port_mtu)
+                doubts.add((host.configuration.ledger.source, doubt.reason))
+        device = replace(host.device, network=HostNetwork(interfaces.values()))
+        raced_hosts.append(replace(host, device=device))
+    if doubts and _impaired_need(old, new, _with_hosts(new, raced_hosts)):
+        return set()
+    return doubts
+
+
+def _has_known_ports(assessment: Assessment, host: Host, bridge: str) -> bool:
+    for attachment in host.tracer.from_guest(bridge):
+        cable = assessment.state.cables.get(Card(host.name, attachment.port))
+        if cable is None or cable.is_guess or not cable.port:
+            return False
+    return True
 
 
 def _with_original_ifupdown(assessment: Assessment) -> Assessment:

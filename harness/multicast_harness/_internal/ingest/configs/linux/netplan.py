@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from difflib import get_close_matches
 from ipaddress import ip_address
 from pathlib import Path
 
@@ -21,6 +22,7 @@ from multicast_harness._internal.scenario.source.reader import parse
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import Tool
+from ..base.likely_mistakes import MISSPELT_KEY
 from ..base.line_coverage import LineStatus
 from ..base.line_rules import Impact
 from .bridge_settings import parse_boolean, parse_unsigned
@@ -61,6 +63,7 @@ _HARMLESS = frozenset(
 
 They configure DNS, the default route, boot delays, automatic IPv6 addresses and offloads.
 """
+_COMMON_KEYS = ("addresses", "gateway4", "gateway6", "interfaces", "nameservers", "parameters", "routes")
 _ROUTE_KEYS = frozenset(
     {"to", "via", "from", "on-link", "metric", "type", "scope", "table", "mtu", "congestion-window"}
     | {"advertised-receive-window", "advertised-mss"}
@@ -229,6 +232,8 @@ class _Reader:
     def _setting(self, link: Link, key: str, node: tree.Node) -> LineStatus:
         texts = [scalar.text for scalar, _ in _scalars(node)]
         text = _text(node)
+        if key not in _COMMON_KEYS and get_close_matches(key, _COMMON_KEYS, cutoff=0.85):
+            self._host.decision.add(LineStatus.NOT_UNDERSTOOD, f"{key} {MISSPELT_KEY}")
         if not _has_valid_type(key, node):
             self._host.decision.add(
                 LineStatus.NOT_UNDERSTOOD, f"netplan requires another type of value for {key}"

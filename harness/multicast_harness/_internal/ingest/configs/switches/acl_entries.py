@@ -90,6 +90,18 @@ class AccessList:
         """Return the entries of the access list in the order in which the switch evaluates them."""
         return tuple(entry for _, entries in sorted(self.entries.items()) for entry in entries)
 
+    @property
+    def only_discards(self) -> bool:
+        """Whether the list is a Junos filter in which every term discards."""
+        terms, discarding = set(), set()
+        for setting in self.settings:
+            match = re.fullmatch(_JUNOS_TERM, setting.text)
+            if match and match[2]:
+                terms.add(match[2])
+                if match.group(3, 4) == ("then", "discard"):
+                    discarding.add(match[2])
+        return bool(terms) and terms == discarding
+
     def reject(self, setting: Setting) -> None:
         """Record that the access list contains a statement that the model cannot represent."""
         self.unsupported = self.unsupported or setting.line.number

@@ -17,6 +17,7 @@ from multicast_harness._internal.site.devices import (
     StormLimit,
     VlanFilter,
 )
+from ..base.likely_mistakes import NO_ACCEPTING_TERM
 from ..base.line_rules import Impact
 from ..base.transcribed import PortFeature
 from .acl_entries import AccessList, with_final_action
@@ -240,6 +241,8 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
                 reason = (
                     f"access list {name} is ignored because line {lists[name].unsupported} is not supported"
                 )
+                if lists[name].only_discards:
+                    reason = f"the filter {name} {NO_ACCEPTING_TERM}"
                 index.ledger.mark_not_understood(setting.line, reason)
                 index.ledger.set_topic(setting.line, AssumptionTopic.MULTICAST_CONTROL)
 

@@ -1,0 +1,68 @@
+"""Compare the exports of an NFS server in the input with the nodes that mount them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import PurePosixPath
+
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.ingest.address_references import setting_files
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.storage_files import Export, is_exports_file, read_exports
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.names import match_device_name
+from ..line_diff import Unverified
+from ..losses import ConnectivityLoss, PossibleLoss
+from .stale_references import RemovedAddresses
+
+
+def denies_mount(site: Site, state: SiteState, node: str, server: Address, path: str) -> bool:
+    """Return whether the exports of a server exclude a node. A client's name may stand for any node."""
+    hop = state.hosts[node].next_hop(server)
+    if hop is None:
+        return False
+    for member in filter(is_exports_file, setting_files(site.inputs)):
+        if not match_device_name(member.host, [state.owner_of(server)]):
+            continue
+        exports = read_exports(member)
+        # With NFSv4, the path may be relative to another export.
+        candidates = [each for each in exports if PurePosixPath(path).is_relative_to(each.path)]
+        if not candidates and any(each.options & {"fsid=0", "fsid=root"} for each in exports):
+            candidates = exports
+        is_permitted = any(each.network is None or hop.source in each.network for each in candidates)
+        return bool(candidates) and not is_permitted
+    return False
+
+
+def export_findings(old: Member, new: Member, removed: RemovedAddresses) -> Iterator[Unverified]:
+    """Yield the clients that lose an export, and the changes other than those of the clients' addresses."""
+    before, after = read_exports(old), read_exports(new)
+    paths = {export.path for export in before}
+    if _other_settings(before, paths) != _other_settings(after, paths):
+        yield Unverified(
+            file=new.name, reason="the paths, options and client names of exports are not evaluated"
+        )
+        return
+    for export in before:
+        if export.network is None or export.network.network_address in removed:
+            continue
+        if not any(_includes(other, export) for other in after):
+            reason = f"{export.path} is no longer exported to all of {export.client}"
+            loss = ConnectivityLoss(device=new.host, port="exports", reason=reason)
+            yield PossibleLoss(file=new.name, reason=reason, loss=loss)
+
+
+def _other_settings(exports: list[Export], paths: set[str]) -> set[Export]:
+    """Return the entries for some directories, without the addresses of their clients."""
+    settings = set()
+    for export in exports:
+        if export.path in paths:
+            settings.add(export._replace(client="", network=None) if export.network else export)
+    return settings
+
+
+def _includes(new: Export, old: Export) -> bool:
+    if new.network is None or old.network is None or (new.path, new.options) != (old.path, old.options):
+        return False
+    return old.network[0] in new.network and old.network[-1] in new.network
