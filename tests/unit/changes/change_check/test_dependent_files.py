@@ -66,6 +66,7 @@ STORAGE_CHANGES = {
     "mistyped mount": ([sub(NAS, r"60\.5", "60.6"), sub(STORAGE, r"60\.5", "60.7")], "failed"),
     "new storage": ([append(STORAGE, "\npbs: backup\n\tserver 10.51.60.5\n")], "passed"),
     "absent server": ([append(STORAGE, "\npbs: backup\n\tserver 10.51.60.9\n")], "failed"),
+    "unexported path": ([append(STORAGE, "\nnfs: iso\n\tserver 10.51.60.5\n\texport /iso\n")], "unverified"),
     "other path": ([sub(STORAGE, "/tank", "/pool")], "unverified"),
     "narrower exports": ([sub(EXPORTS, "0/24", "8/29")], "passed"),
     "exports omit nodes": ([sub(EXPORTS, "0/24", "0/29")], "failed"),

@@ -17,22 +17,25 @@ from ..losses import ConnectivityLoss, PossibleLoss
 from .stale_references import RemovedAddresses
 
 
-def denies_mount(site: Site, state: SiteState, node: str, server: Address, path: str) -> bool:
-    """Return whether the exports of a server exclude a node. A client's name may stand for any node."""
+def permits_mount(site: Site, state: SiteState, node: str, server: Address, path: str) -> bool | None:
+    """Return whether the exports of a server include a node, or None if they leave that open.
+
+    Return True if the input lacks the server's exports.
+    """
     hop = state.hosts[node].next_hop(server)
-    if hop is None:
-        return False
     for member in filter(is_exports_file, setting_files(site.inputs)):
-        if not match_device_name(member.host, [state.owner_of(server)]):
+        if hop is None or not match_device_name(member.host, [state.owner_of(server)]):
             continue
         exports = read_exports(member)
-        # With NFSv4, the path may be relative to another export.
         candidates = [each for each in exports if PurePosixPath(path).is_relative_to(each.path)]
         if not candidates and any(each.options & {"fsid=0", "fsid=root"} for each in exports):
-            candidates = exports
-        is_permitted = any(each.network is None or hop.source in each.network for each in candidates)
-        return bool(candidates) and not is_permitted
-    return False
+            candidates = exports  # With NFSv4, the path may be relative to another export.
+        for export in candidates:
+            if export.client in {"", "*"} or (export.network and hop.source in export.network):
+                return True
+        # The server resolves names itself, and other files may export further directories.
+        return False if candidates and all(each.network for each in candidates) else None
+    return True
 
 
 def export_findings(old: Member, new: Member, removed: RemovedAddresses) -> Iterator[Unverified]:

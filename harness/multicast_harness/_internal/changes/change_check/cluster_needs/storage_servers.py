@@ -20,7 +20,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
-from .nfs_exports import denies_mount
+from .nfs_exports import permits_mount
 from .stale_references import RemovedAddresses
 from .storage_paths import blocking_firewalls, list_denials, lost_path, may_lose_any_server
 
@@ -66,6 +66,7 @@ class StorageCheck:
                 yield EndangeredNeed.instead_of(replace(doubt, code=AssumptionCode.NAME_RESOLUTION), remedy)
             return
         yield from self._compare_paths(server, before, after)
+        yield from self._undecided_exports(server, before, after)
         if before != after:
             yield from self._locate(server, after)
             if before is not None:
@@ -95,6 +96,23 @@ class StorageCheck:
         if _has_other_mtu(needs.new, after) and before and not _has_other_mtu(needs.old, before):
             doubt = _doubt(server, f"{node} and the storage server {server.host} get different MTUs")
             yield EndangeredNeed.instead_of(doubt, "give the server and the nodes the same MTU")
+
+    def _undecided_exports(
+        self, server: StorageServer, before: Connection | None, after: Connection
+    ) -> Iterator[Unverified]:
+        """Yield a doubt if a mount begins to depend on an export that the input does not decide."""
+        old, new, node = self._needs.old, self._needs.new, after.sender
+        if _may_mount(new, self._new_site, after, server.path) is not None:
+            return
+        if before and _may_mount(old, self._old_site, before, server.path) is None:
+            old_hop, new_hop = (
+                old.hosts[node].next_hop(before.destination),
+                new.hosts[node].next_hop(after.destination),
+            )
+            if old_hop and new_hop and old_hop.source == new_hop.source:
+                return
+        doubt = _doubt(server, f"{server.host} may not export {server.path} to {node}")
+        yield EndangeredNeed.instead_of(doubt, "add the directory and the node's address to the exports")
 
     def _locate(self, server: StorageServer, connection: Connection) -> Iterator[_Finding]:
         """Decide whether a server can be at an address that a node begins to use."""
@@ -193,10 +211,14 @@ def _rejections(assessment: Assessment, site: Site, connection: Connection, path
     for host, is_certain in blocking_firewalls(state, connection).items():
         if is_certain:
             yield f"the firewall of {host} drops connections to TCP port {connection.port}"
-    if connection.port == NFS_PORT and denies_mount(
-        site, state, connection.sender, connection.destination, path
-    ):
+    if _may_mount(state, site, connection, path) is False:
         yield "the server's exports do not include its address"
+
+
+def _may_mount(state: SiteState, site: Site, connection: Connection, path: str) -> bool | None:
+    if connection.port != NFS_PORT:
+        return True
+    return permits_mount(site, state, connection.sender, connection.destination, path)
 
 
 def _known_owner(state: SiteState, address: Address) -> str:
