@@ -220,3 +220,11 @@ def test_acceptance_is_not_advised_for_a_replaced_vlan_list():
     result = check([sub("cat1.cfg", "vlan 10,100", "vlan 45")])
     assert result.status == "failed"
     assert "--accept-loss" not in str(result)
+
+
+@pytest.mark.parametrize(("relay", "status"), [("9", "passed"), ("8", "unverified")])
+def test_relay_may_move_unchanged_with_its_vlan_interface(relay, status):
+    routed = "vlan 70\ninterface Vlan70\n ip address 10.51.70.1 255.255.255.0\n ip helper-address 10.51.10.9"
+    preparation = [switch(routed), trunk("GigabitEthernet1/0/42", "office", "70")]
+    edits = [sub("cat1.cfg", r"70\n", "71\n"), sub("cat1.cfg", r"10\.9\n", f"10.{relay}\n")]
+    assert check(edits, preparation, ["vlan:70"]).status == status

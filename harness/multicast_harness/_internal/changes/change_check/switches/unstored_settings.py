@@ -103,7 +103,24 @@ class UnstoredSettings:
             or self._only_marks(change)
             or self._is_generous_limit(change)
             or self._lists_same_vlans_in_use(change)
+            or self._moves_with_address(change)
         )
+
+    def _moves_with_address(self, change: SettingChange) -> bool:
+        """Return whether a removed statement of an interface follows all its addresses to another VLAN."""
+        switch, setting = self._switch, change.setting
+        if change.kind != "removed" or not setting.clause.context:
+            return False
+        targets = set()
+        for address, interface in switch.old_addresses.items():
+            if interface.vlan is not None and interface.subject in setting.subjects:
+                targets.add(switch.new_addresses.get(address, interface).subject)
+        if not targets or not targets.isdisjoint(setting.subjects):
+            return False
+        for clause, subjects in statements(switch.pair.new):
+            if (clause.context[1:], clause.text) == (setting.clause.context[1:], setting.clause.text):
+                targets.difference_update(subjects)
+        return not targets
 
     def _lists_same_vlans_in_use(self, change: SettingChange) -> bool:
         """Return whether the VLAN list of a global feature only follows the deletion or creation of VLANs."""
