@@ -1,4 +1,4 @@
-"""Find the IPv4 addresses in the files of a site, including the files whose format is not recognised."""
+"""Find the IP addresses in the files of a site, including the files whose format is not recognised."""
 
 from __future__ import annotations
 
@@ -6,13 +6,15 @@ import posixpath
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, ip_address
 from typing import NamedTuple
 
 from .bundles import Inputs, Member, MemberKind
 from .service_inputs import read_text
 
-_ADDRESS = re.compile(r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)")
+_IPV4 = r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)"
+_IPV6 = r"(?<![\w:])[\da-f]{4}(?::[\da-f]{0,4}){2,7}(?![\w:.])"
+_ADDRESS = re.compile(f"{_IPV4}|{_IPV6}", re.IGNORECASE)
 _COMMENT = re.compile(r"^\s*(?:!|description |remark ).*|(?:^|\s)#.*")
 _SECURE_MIGRATION = re.compile(
     r"migration:\s*(?:(?:type=)?secure,network=([\d./]+)|network=([\d./]+),(?:type=)?secure)\s*"
@@ -24,7 +26,7 @@ _SERVICE_FILES = frozenset({"storage.cfg", "datacenter.cfg", "fstab", "exports"}
 class AddressReference(NamedTuple):
     """An address, and the file and line that contain it."""
 
-    address: IPv4Address
+    address: IPv4Address | IPv6Address
     member: Member
     line: int
     context: str
@@ -52,7 +54,7 @@ def address_references(inputs: Inputs) -> list[AddressReference]:
             for text in _ADDRESS.findall(setting):
                 context = _ADDRESS.sub("", setting).strip()
                 with suppress(ValueError):
-                    references.append(AddressReference(IPv4Address(text), member, number, context))
+                    references.append(AddressReference(ip_address(text), member, number, context))
     return references
 
 

@@ -81,6 +81,14 @@ def test_accepted_losses_do_not_hide_lost_storage(edits, status):
     assert check(edits, accept_loss=["vmbr0.60", "nas:"]).status == status
 
 
+@pytest.mark.parametrize(("server", "files"), [("fd00::5", ["new/pve1/etc/cron.d/backup"]), ("fd01::5", [])])
+def test_stale_ipv6_address_is_unverified(server, files):
+    job = write("pve1/etc/cron.d/backup", f"0 1 * * * root rsync -a /srv [{server}]:/tank\n")
+    address = append(NAS, "iface eth0.60 inet6 static\n\taddress fd00::5/64\n")
+    result = check([sub(NAS, "fd00::5", "fd00::6")], [job, address], ["nas:"])
+    assert [item.file for item in result.unverified] == files
+
+
 def test_stale_address_in_unrecognised_file_is_unverified():
     job = write("pve1/etc/cron.d/backup", "0 1 * * * root rsync -a /srv 10.51.60.5:/tank\n")
     result = check(renumber(INTERFACES, NAS, STORAGE, EXPORTS), [job], ["vmbr0.60", "nas:"])

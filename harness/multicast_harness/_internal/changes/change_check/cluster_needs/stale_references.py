@@ -1,4 +1,4 @@
-"""Find the settings in NEW that still contain an IPv4 address or subnet which the change removes."""
+"""Find the settings in NEW that still contain an address or subnet which the change removes."""
 
 from __future__ import annotations
 
