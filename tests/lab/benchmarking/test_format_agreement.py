@@ -9,7 +9,7 @@ from benchmarks.agreement.format_agreement_cases.generator import generate
 
 SEEDS = (
     *(4, 6, 8, 12, 16, 50, 66, 108, 190, 9070, 9436, 9658, 9790, 12026, 12084, 13042, 13182, 13190),
-    *(11, 23, 33, 51, 61, 133, 195, 9619, 10025, 10089, 10269, 11141, 13255, 14265, 15039, 15099),
+    *(11, 23, 33, 51, 61, 133, 195, 9619, 10025, 10089, 10269, 11141, 13255, 14265, 15039, 15099, 16581),
 )
 """Most of these cases once had a false pass. In case 50, a querier delays the start of the lab by 15 s."""
 

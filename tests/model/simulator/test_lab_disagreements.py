@@ -475,7 +475,7 @@ def test_vote_of_a_cluster_that_starts_split_is_an_assumption(split_at, subjects
     [
         ("link_down", "link_up", "21s", "0", ["short-outage"]),
         ("pause", "resume", "21s", "0", []),
-        ("pause", "resume", "22.8s", "{at_least: 1}", ["short-outage"]),
+        ("link_down", "link_up", "22.4s", "{at_least: 1}", ["short-outage"]),
         ("pause", "resume", "25s", "{at_least: 1}", []),
     ],
 )
@@ -483,3 +483,18 @@ def test_outage_near_the_token_timeout_is_an_assumption_for_either_result(start,
     timeline = f"{{at: 20s, {start}: n3}}, {{at: {until}, {end}: n3}}"
     expectation = f"cluster: ring, at: 45s, since: 15s, new_rings: {rings}"
     assert races(verdict_of(one_switch(), CLUSTER, expectation, timeline)) == subjects
+
+
+@pytest.mark.parametrize(
+    ("expectation", "subjects"),
+    [
+        ("at: 20s, quorate: all", ["device-timeout"]),
+        ("at: 20s, ring: split", []),
+        ("at: 49s, quorate: [n1]", []),
+        ("at: 49s, since: 9s, longest_pause: {at_most: 40s}", []),
+    ],
+)
+def test_votes_are_an_assumption_while_a_ring_waits_for_the_quorum_device(expectation, subjects):
+    traffic = "ring: {corosync: [n1, n2], transport: udpu, token: 2s, messages: 1/s, quorum_device: {on: n3}}"
+    timeline = "{at: 12s, silence: {between: [n2, sw]}}"
+    assert races(verdict_of(one_switch(), traffic, f"cluster: ring, {expectation}", timeline)) == subjects

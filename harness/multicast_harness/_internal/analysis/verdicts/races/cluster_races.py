@@ -6,20 +6,27 @@ messages. The margins in this module come from the benchmark ``agreement.format_
 
 from __future__ import annotations
 
-from bisect import bisect_right
+import math
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 from itertools import pairwise, product
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLink, ClusterLost
+from multicast_harness._internal.analysis.observations.model import (
+    ClusterLink,
+    ClusterLost,
+    ClusterQuorum,
+    ToolRecord,
+)
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.quorum.qdevice import START_AFTER_S
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import ActionKind, Expectation, ExpectCluster
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.quorum_rules import device_config
 from multicast_harness._internal.site.cluster import Transport
 from ..availability import Availability, Period, clipped
 from ..host_load import end_time_s
@@ -40,6 +47,8 @@ _SAFE_OUTAGE_TOKENS = 0.6
 """The outage that a ring survives at any phase of the token's retransmissions, in token timeouts."""
 _SAFE_KNET_OUTAGE_TOKENS = 0.2
 """The corresponding outage for kronosnet, where one lost ping can take a link down."""
+_BRIEF_LOSS_TOKENS = 0.5
+"""The longest time without a ring that another phase of the timers could avoid, in token timeouts."""
 _CARRIER_DELAY_S = 1.0
 """The time by which Linux can delay a carrier event or repeat an ARP request."""
 _OUTAGE_STARTS = frozenset({ActionKind.LINK_DOWN, ActionKind.SILENCE, ActionKind.PARTITION, ActionKind.PAUSE})
@@ -56,6 +65,8 @@ _REASONS = {
     "short-outage": "the phase of corosync's timers decides whether the ring survives a short outage",
     "device-order": "the nodes connect to qnetd while the cluster is split, and their order decides which "
     "partition gets the vote",
+    "device-timeout": "a new ring waits for the quorum device, and the phase of its heartbeats decides when "
+    "the wait ends",
     "lossy-link": "random loss decides when corosync loses its token or a link",
     "event-time": "the result changes if corosync reacts slightly sooner or later, or needs further attempts "
     "to merge its rings",
@@ -73,7 +84,9 @@ class ClusterRaces:
         self._rings = [self._availability.rings(node) for node in cluster.hosts]
         self._detection_s = _DETECTION_TOKENS * cluster.token_s
         self._margin_s = _MARGIN_TOKENS * cluster.token_s
-        records = (*history.clusters.records, *history.tools.knet.records)
+        records: list[ToolRecord] = [*history.clusters.records, *history.tools.knet.records]
+        for node in cluster.hosts:
+            records += history.clusters.quorum_reports(cluster.number, node) or ()
         self._events = [record for record in records if record.tool == cluster.number]
 
     def assumptions(self, verdict: Verdict) -> Iterator[Assumption]:
@@ -100,6 +113,8 @@ class ClusterRaces:
             subject = "short-outage"
         elif _depends_on_votes(expectation) and clipped(self._device_order_periods(), *window):
             subject = "device-order"
+        elif self._depends_on_device_timeout(verdict):
+            subject = "device-timeout"
         elif self._depends_on_event_times(verdict):
             subject = "event-time"
         else:
@@ -153,6 +168,32 @@ class ClusterRaces:
                     whole_s = min(whole_s, formed_s)
         if connect_s < whole_s and not self._is_whole_at(connect_s):
             yield connect_s, whole_s
+
+    def _depends_on_device_timeout(self, verdict: Verdict) -> bool:
+        """Return whether a verdict can change if a wait for the quorum device ends sooner or later."""
+        device, expectation = device_config(self._cluster), verdict.expectation
+        if device is None or not isinstance(expectation, ExpectCluster):
+            return False
+        for formed_s, until_s in self._device_waits():
+            # A short wait ends with a retry of qnetd, and a long wait with a missed heartbeat.
+            shift_s = min(device.heartbeat_s, 2 * (until_s - formed_s))
+            if _depends_on_votes(expectation) and formed_s <= expectation.at_s <= until_s + shift_s:
+                return True
+            is_measured = formed_s - self._detection_s <= expectation.at_s and expectation.since_s <= until_s
+            if is_measured and self._is_near_pause_bound(expectation, verdict, shift_s):
+                return True
+        return False
+
+    def _device_waits(self) -> Iterator[Period]:
+        """Yield the periods between a change of membership and a late count of the new votes."""
+        reports = [event for event in self._events if isinstance(event, ClusterQuorum)]
+        for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
+            counts_s = [report.at_s for report in reports if report.host == node]
+            counts_s.append(math.inf)
+            for (_, before), ((formed_s, ended_s), members) in pairwise(rings):
+                until_s = min(counts_s[bisect_left(counts_s, formed_s)], ended_s)
+                if len(members) != len(before) and until_s - formed_s > self._margin_s:
+                    yield formed_s, until_s
 
     def _unstable_periods(self) -> Iterator[Period]:
         """Yield the periods in which a node fails to merge with a peer that it can partly reach.
@@ -227,13 +268,15 @@ class ClusterRaces:
         return [*self._narrowly_survived_outages(), *self._narrowly_lost_rings()]
 
     def _narrowly_lost_rings(self) -> Iterator[Period]:
-        """Yield the periods in which a ring is lost, and forms again at once with the same members."""
-        for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
-            losses_s = self._losses_s[node]
-            for ((previous_s, _), before), ((formed_s, _), members) in pairwise(rings):
-                recent_s = formed_s - self._margin_s
-                is_brief = not _has_time(losses_s, previous_s, recent_s)
-                if members == before and is_brief and _has_time(losses_s, recent_s, formed_s):
+        """Yield the periods in which a step breaks a ring, and the same members soon form another."""
+        steps_s = sorted(action.at_s for action in self._history.plan.actions)
+        for rings in self._rings:
+            for ((previous_s, ended_s), before), ((formed_s, _), members) in pairwise(rings):
+                follows_step = _has_time(steps_s, formed_s - self._detection_s, formed_s)
+                if members != before or ended_s < formed_s or not follows_step:
+                    continue
+                recent_s = formed_s - _BRIEF_LOSS_TOKENS * self._cluster.token_s
+                if not any(_has_time(times_s, previous_s, recent_s) for times_s in self._losses_s.values()):
                     yield recent_s, formed_s
 
     def _narrowly_survived_outages(self) -> Iterator[Period]:
@@ -322,15 +365,17 @@ class ClusterRaces:
                     end_s = max(end_s, formed_s)
         return end_s
 
-    def _is_near_pause_bound(self, expectation: ExpectCluster, verdict: Verdict) -> bool:
+    def _is_near_pause_bound(
+        self, expectation: ExpectCluster, verdict: Verdict, shift_s: float = 0.0
+    ) -> bool:
         if expectation.longest_pause_s is None or verdict.longest_pause_s is None:
             return False
         least_s, most_s = expectation.longest_pause_s
         # A pause ends with a delivery, so its length also depends on the phase of the messages.
         period_s = self._cluster.period_s
-        shortest_s = verdict.longest_pause_s - self._margin_s - period_s
+        shortest_s = verdict.longest_pause_s - self._margin_s - period_s - shift_s
         delay_s = self._delay_s(expectation.since_s + self._cluster.token_s, expectation.at_s)
-        longest_s = verdict.longest_pause_s + delay_s + period_s
+        longest_s = verdict.longest_pause_s + delay_s + period_s + shift_s
         if verdict.status is Status.FAILED:
             is_within_bounds = least_s <= verdict.longest_pause_s <= most_s
             return not is_within_bounds and least_s < longest_s and shortest_s < most_s
