@@ -12,6 +12,7 @@ from ..requirements import READ_BACK
 
 _OLD, _NEW = ".mcast-old", ".mcast-new"
 """The suffixes of the two copies that remain beside a replaced key, so that each step can be undone."""
+_WRONG_KEY = "is not the expected key; if the key has changed, run mcast collect and mcast rehearse again"
 
 
 def login_address(state: SiteState, node: str) -> str:
@@ -68,5 +69,6 @@ def _restore_block(node: str, path: str, suffix: str) -> CommandBlock:
 
 
 def _has_fingerprint(file: str, fingerprint: str) -> str:
-    """Return a command that computes a fingerprint as the collector does, and compares it."""
-    return f"printf 'mcast-collect\\0' | cat - {file} | sha256sum | grep -q ^{fingerprint}"
+    """Return a command that computes a fingerprint as the collector does, and reports a mismatch."""
+    comparison = f"printf 'mcast-collect\\0' | cat - {file} | sha256sum | grep -q ^{fingerprint}"
+    return f'{comparison} || {{ echo FAILED: {file} "{_WRONG_KEY}" >&2; false; }}'
