@@ -1,0 +1,25 @@
+"""A hook counts as tuning only if none of its commands can remove a path."""
+
+import pytest
+from multicast_harness._internal.site.scripts.startup_lines import parse_startup_file
+
+
+@pytest.mark.parametrize(
+    ("hook", "only_tunes"),
+    [
+        ("/sbin/ethtool --set-eee $IFACE eee off 2>/dev/null || /bin/true", True),
+        ("ethtool -A eno1 rx off tx off; ethtool --set-ring eno1 rx 4096", True),
+        ("ethtool --features eno1 tx-checksum-ip-generic off gro off", True),
+        ("ethtool --change eno1 wol g", True),
+        ("ethtool -s eno1 wol g speed 10", False),
+        ("ethtool -K eno1 gro off rx-vlan-filter on", False),
+        ("ethtool -K eno1 loopback on", False),
+        ("ethtool -N eno1 flow-type udp4 action -1", False),
+        ("ethtool -A eno1 rx off; modprobe br_netfilter", False),
+        ("ethtool -A eno1 rx `setup`", False),
+        ("ethtool -A eno1 <hidden>", False),
+    ],
+)
+def test_hook_only_tunes_if_all_of_its_commands_do(hook, only_tunes):
+    (line,) = parse_startup_file("", f"iface eno1 inet manual\n post-up {hook}\n")
+    assert line.only_tunes is only_tunes
