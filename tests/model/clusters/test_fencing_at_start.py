@@ -45,6 +45,13 @@ def test_fencing_counts_if_the_grace_period_ends_inside_the_window(tmp_path):
     assert states == [FencingState.FENCED, FencingState.SAFE]
 
 
+@pytest.mark.parametrize(("start_s", "state"), [(60, FencingState.SAFE), (15, FencingState.POSSIBLE)])
+def test_initially_stopped_node_may_join_slowly_once_its_peer_has_accounted_for_it(tmp_path, start_s, state):
+    steps = "{at: 0s, stop_corosync: n2}, {at: 1s, partition: n2}, "
+    steps += f"{{at: {start_s}s, start_corosync: n2}}, {{at: {start_s + 8}s, heal: all}}"
+    assert states_after_boot(tmp_path, "20s", steps) == [FencingState.SAFE, state]
+
+
 def test_node_that_boots_first_wins_the_race(tmp_path):
     steps = f"{ISOLATED_BOOT}, {{at: 70s, crash: n1}}, {{at: 88s, boot: n1}}"
     assert states_after_boot(tmp_path, "20s", steps) == [FencingState.SAFE, FencingState.FENCED]

@@ -377,6 +377,9 @@ class _Pacemaker:
         """
         observed = self._observed
         stops_s = [off_s for _, off_s in observed.running[target] if off_s <= at_s]
+        planned_start_s = observed.cluster.start_of(target)
+        if not stops_s and observed.last_start_s(target, at_s) > planned_start_s:
+            stops_s = [planned_start_s]  # A step stopped the target before it had ever run.
         if not stops_s:
             return False
         latest_s = max(stops_s[-1], observed.last_start_s(target, at_s) - self._policy.startup_grace_s)
