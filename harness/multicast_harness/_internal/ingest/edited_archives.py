@@ -103,23 +103,30 @@ def discarded_rules(
 
 
 def rules_lost_in_reload(old: Site, new: Site) -> Iterator[tuple[str, int, str]]:
-    """Yield the listing, the line and a description of the first unsaved rule that each reload discards.
-
-    The loss of a rule that only drops or logs packets cannot interrupt any traffic.
-    """
+    """Yield the listing, the line and a description of the first unsaved rule that each reload discards."""
     old_files = {(file.host, file.path): file for file in old.edited_rule_files}
     for file in new.edited_rule_files:
         old_file = old_files.get((file.host, file.path))
-        if old_file is None or _is_only_saved(old_file, file, new.live_commands) or include_line(file):
+        if old_file is None or _is_only_saved(old_file, file, new.live_commands):
             continue
-        unsaved = discarded_rules(old, old_file, file)
-        places = {
-            (name, line) for name, line, action in unsaved if action not in {Action.DROP, Action.NOTHING}
-        }
-        if places:
-            others = f" and {len(places) - 1} more" if len(places) > 1 else ""
-            problem = f"reloading {file.path} on {file.host} discards this unsaved rule{others}"
-            yield *min(places), f"{problem}; add the rules that are still needed to that file"
+        if lost := describe_lost_rules(old, old_file, file):
+            yield lost
+
+
+def describe_lost_rules(site: Site, saved: Member, loaded: Member) -> tuple[str, int, str] | None:
+    """Return the listing, the line and a description of the first unsaved rule that a file discards, or None.
+
+    The loss of a rule that only drops or logs packets cannot interrupt any traffic.
+    """
+    if include_line(loaded):
+        return None
+    unsaved = discarded_rules(site, saved, loaded)
+    places = {(name, line) for name, line, action in unsaved if action not in {Action.DROP, Action.NOTHING}}
+    if not places:
+        return None
+    others = f" and {len(places) - 1} more" if len(places) > 1 else ""
+    problem = f"reloading {loaded.path} on {loaded.host} discards this unsaved rule{others}"
+    return *min(places), f"{problem}; add the rules that are still needed to that file"
 
 
 def include_line(file: Member) -> int:

@@ -214,7 +214,13 @@ class MulticastDelivery:
     def used_defaults(self, connection: Connection) -> tuple[Assumption, ...]:
         """Return the unverified vendor defaults on which the multicast of a connection's subnet depends."""
         result = self._result(connection)
-        return () if result is None or result.unfiltered.error else _used_defaults(result.trial)
+        if result is None or result.unfiltered.error:
+            return ()
+        defaults = _used_defaults(result.trial)
+        if not result.filtered.error:
+            # If the firewalls let all memberships expire, the default for unregistered groups applies too.
+            defaults += _used_defaults(result.filtered_trial)
+        return tuple(dict.fromkeys(defaults))
 
     def received_queries(self, node: str) -> ReceivedQueries | None:
         """Return the queries that a node certainly receives from another device, or None."""

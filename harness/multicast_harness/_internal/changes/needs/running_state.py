@@ -87,6 +87,17 @@ def cards_without_carrier(site: Site) -> dict[str, list[str]]:
     return cards
 
 
+def recorded_interfaces(host: str, site: Site) -> dict[str, Interface]:
+    """Return the interfaces in the archive of a host by their names, or nothing if it has no archive."""
+    evidence = read_evidence(site) if site.inputs.snapshots else None
+    return {} if evidence is None else listing_of(host, evidence.interfaces, site)
+
+
+def unplugged_cards(host: str, site: Site) -> set[str]:
+    """Return the interfaces that the archive of a host lists as enabled, but without a carrier."""
+    return {name for name, interface in recorded_interfaces(host, site).items() if _lacks_carrier(interface)}
+
+
 def hosts_that_regain_carrier(cards: Mapping[str, list[str]], old: SiteState, new: SiteState) -> set[str]:
     """Return the hosts with one of their ``cards`` on a port that a change enables.
 

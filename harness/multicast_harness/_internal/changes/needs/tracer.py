@@ -214,6 +214,12 @@ class Tracer:
         if any(decision.passes for decision in decisions):
             return
         is_certain = all(decision.passes is False for decision in decisions)
+        if is_certain and ports and interface not in self._hosts[host].device.bridges:
+            # The bridge sees these frames with a VLAN tag, so a rule for IP packets may not match them.
+            above_bridge = [
+                firewall.decide(direction, replace(each, interface=interface)) for each in packets
+            ]
+            is_certain = all(decision.passes is False for decision in above_bridge)
         verb = "drops" if is_certain else "may drop"
         first = decisions[0]
         reason = f"the firewall of {host} {verb} {describe_packet(packets[0])}: {first.reason}"

@@ -111,6 +111,7 @@ def prefix_edits(text: str, old: str, new: str) -> Iterator[str]:
     yield from replacements(text, old, new)
     yield from replacements(text, str(before.netmask), str(after.netmask))
     yield from replacements(text, str(before.network.prefixlen), str(after.network.prefixlen))
+    yield from replacements(text, str(before.ip), new)  # The file specifies no prefix length.
 
 
 def removals(text: str, word: str) -> Iterator[str]:

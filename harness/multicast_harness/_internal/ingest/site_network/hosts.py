@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import cached_property
 from ipaddress import IPv4Interface, IPv6Interface, ip_interface, ip_network
+from itertools import pairwise
 from typing import NamedTuple
 
 from multicast_harness._internal.net.wire.membership import Address
@@ -279,10 +280,14 @@ class Host:
         return [fault for fault in self.recorded.faults if fault.repair not in self.live_commands]
 
     def bridge_ports_below(self, interface: str) -> list[str]:
-        """Return the ports through which an interface that is a Linux bridge reaches the network."""
-        if interface not in self.device.bridges or self.interface(interface).is_ovs:
-            return []
-        return [path.layers[1] for path in self.exits.get(interface, ()) if len(path.layers) > 1]
+        """Return the ports through which a Linux bridge, or a VLAN interface on it, reaches the network."""
+        ports = []
+        for path in self.exits.get(interface, ()):
+            for upper, lower in pairwise(path.layers):
+                if upper in self.device.bridges and not self.interface(upper).is_ovs:
+                    ports.append(lower)
+                    break
+        return ports
 
     def blocking_fault(self, interface: str, peer: Address, *, is_udp: bool) -> RecordedFault | None:
         """Return a fault that is predicted to block the packets from an interface to a peer, or None."""

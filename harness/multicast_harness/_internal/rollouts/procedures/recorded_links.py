@@ -23,6 +23,7 @@ from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork
 from .instructions.file_steps import changed_files
 from .ordering.restarts import usual_tool
+from .recorded_rules import rules_lost_to_hooks
 
 _OVS_DATAPATH = "ovs-system"
 """The master that the kernel lists for every port of Open vSwitch."""
@@ -42,6 +43,9 @@ def with_recorded_links(versions: Versions, old: Site) -> Versions:
         if host.configuration is None or host.configuration.platform is RUNNING_STATE:
             continue
         assumptions += _moved_ovs_cards(host, listing, old)
+        is_reloaded = name in end.hosts and _runs_network_tool(host, end.hosts[name])
+        if is_reloaded:
+            assumptions += rules_lost_to_hooks(name, start, end, old)
         recorded = _as_recorded(host, listing, start)
         if recorded is host:
             continue
@@ -50,7 +54,7 @@ def with_recorded_links(versions: Versions, old: Site) -> Versions:
             if version is not None and not _runs_network_tool(host, version):
                 version = replace(version, device=recorded.device, down=recorded.down)
                 states[index] = replace(state, hosts={**state.hosts, name: version})
-        if name in end.hosts and _runs_network_tool(host, end.hosts[name]):
+        if is_reloaded:
             assumptions += _discarded_mtus(host, recorded, end)
     return replace(versions, states=tuple(states), assumptions=tuple(assumptions))
 

@@ -30,7 +30,7 @@ from ..procedures.instructions.requirements import (
 )
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.kernel_state import has_new_mtu
-from ..procedures.ordering.restarts import NetworkTool, decide_restarts
+from ..procedures.ordering.restarts import decide_restarts
 from ..procedures.ordering.steps import StepAction, StepTransition
 from ..procedures.ordering.transients import port_vlans
 from .observation import StepResult
@@ -87,9 +87,8 @@ def _lost_setting(name: str, transition: StepTransition) -> str:
                 f"expects the MTU {interface.mtu} on {interface.name} of {name}, which exceeds its parent's"
             )
     # ifreload runs all hooks again, after the step has recorded the rules for its check.
-    runs_hooks = NetworkTool.IFUPDOWN2 in restarts.tools or bool(restarts.interrupted)
     has_rule_hook = any(entry.command.chain for entry in new.startup_commands)
-    adds_rule = bool(change.hook_rules("added")) or (runs_hooks and has_rule_hook)
+    adds_rule = bool(change.hook_rules("added")) or (restarts.may_run_hooks and has_rule_hook)
     if (
         adds_rule
         and not change.needs_no_reload

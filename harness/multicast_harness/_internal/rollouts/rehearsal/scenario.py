@@ -501,7 +501,8 @@ def _ageing_steps(first: Slot) -> list[Section]:
 def _group_address_arguments(state: SiteState, node: str, config: ClusterConfig) -> tuple[str, ...]:
     """Return the arguments of ``ip address`` for a node's multicast group on the interface of its first link.
 
-    The result is empty if the node uses no multicast, or if the group or the interface is unknown.
+    The result is empty if the node uses no multicast, if the group or the interface is unknown, or if the
+    replica omits the interface because it leads to no working card.
     """
     if not config.transport.needs_multicast:
         return ()
@@ -511,7 +512,7 @@ def _group_address_arguments(state: SiteState, node: str, config: ClusterConfig)
     if group is None or first_address is None:
         return ()
     assigned = state.hosts[node].find(first_address)
-    if assigned is None:
+    if assigned is None or assigned.interface not in host_table(state.hosts[node], vlans=()).links:
         return ()
     return f"{group}/{group.max_prefixlen}", "dev", assigned.interface
 

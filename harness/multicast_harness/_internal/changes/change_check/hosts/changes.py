@@ -10,8 +10,10 @@ from functools import partial
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.evidence import current_card_names
+from multicast_harness._internal.changes.needs.running_state import recorded_interfaces, unplugged_cards
 from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE, NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
+from multicast_harness._internal.ingest.configs.linux.decisions import MISSING_PREFIX
 from multicast_harness._internal.ingest.configs.linux.links import vlan_list
 from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
 from multicast_harness._internal.ingest.configs.linux.static_routes import sets_only_gateway
@@ -40,7 +42,7 @@ from ..losses import ConnectivityLoss, MovedGateway
 from ..pairing import DevicePair
 from ..site import switch_pairs
 from ..switches.link_aggregation import VPC_PLATFORM
-from .addressing import without_prefix
+from .addressing import parse_interface_address, without_prefix
 from .cluster_lines import unverified_cluster_lines
 from .combinations import VLAN_MTU
 from .differences import HostDifference, Severity, Surroundings
@@ -100,10 +102,13 @@ def host_findings(
             pair.old, pair.new, cluster_changes, has_workload=has_workload, cluster=cluster
         )
         name = next(iter(possible_host_names(pair.old)), UNNAMED_HOST)
+        recorded = recorded_interfaces(name, old_site).values()
         surroundings = replace(
             _surroundings(name, pair, pairs, inventory),
             firewall_words=firewall_words,
             card_names=current_card_names(name, old_site),
+            recorded_addresses={interface.name: interface.addresses or () for interface in recorded},
+            unplugged_cards=unplugged_cards(name, old_site),
             relabelled_cards=set(_relabelled_cards(name, pairs)),
             vnets=vnets,
             packet_limits=packet_limits,
@@ -271,10 +276,25 @@ class _HostChange:
 
         keeps_routers = self._keeps_routers(site)
         for change in self._unresolved(changes, comparison):
+            if self._removes_recorded_address(change, site):
+                continue
             finding = self._line_finding(change, changes, is_routed=is_routed)
             if keeps_routers and isinstance(finding, Unverified) and self._sets_stored_gateway(change):
                 finding = MovedGateway(**asdict(finding), host_file=self._pair.new.ledger.source)
             yield finding
+
+    def _removes_recorded_address(self, change: SettingChange, site: Surroundings) -> bool:
+        """Return whether a removed line lacks a prefix length, but an archive confirms the compared state."""
+        if change.kind != "removed" or change.unverified("").reason != MISSING_PREFIX:
+            return False
+        for name in change.setting.subjects:
+            interface = self._pair.old.device.network.interfaces.get(name)
+            if interface is None or not interface.addresses:
+                return False
+            recorded = set(map(parse_interface_address, site.recorded_addresses.get(name, ())))
+            if not recorded.issuperset(map(parse_interface_address, interface.addresses)):
+                return False
+        return bool(change.setting.subjects)
 
     def _keeps_routers(self, site: Surroundings) -> bool:
         """Return whether each route keeps its destination, its metric and its router."""

@@ -60,6 +60,10 @@ class Surroundings:
     relabelled_cards: Collection[tuple[str, str]] = ()
     card_names: Mapping[str, str] = field(default_factory=dict)
     """The name that each renamed card already has according to an archive, by its name in the old files."""
+    recorded_addresses: Mapping[str, Collection[str]] = field(default_factory=dict)
+    """The addresses of each interface according to an archive, with their prefix lengths."""
+    unplugged_cards: Collection[str] = ()
+    """The cards that have no carrier according to an archive."""
     disabled_cards: Collection[str] = ()
     """The cards whose switch port may be shut down."""
     port_delays_s: Mapping[str, float] = field(default_factory=dict)

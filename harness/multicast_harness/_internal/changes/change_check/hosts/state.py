@@ -355,13 +355,30 @@ class HostComparison:
     ) -> Iterator[tuple[Severity, str]]:
         """Yield the differences between the old and new attachments of one address or guest VLAN."""
         remaining = [attachment for attachment in sorted(before) if attachment in after]
-        lost = sorted(before - after)
+        lost = []
+        for attachment in sorted(before - after):
+            if self._is_unplugged_and_replaced(attachment, after):
+                yield Severity.ASSUMED, f"no longer uses {attachment.port}, which has no carrier"
+            else:
+                lost.append(attachment)
         if lost:
             yield self._describe_lost_attachments(lost, remaining, names_tags=names_tags)
         # Equal attachments have the same port and tags, but may pass through other interfaces.
         new_version_of = {attachment: attachment for attachment in after}
         for attachment in remaining:
             yield from self._compare_mtus(attachment, new_version_of[attachment])
+
+    def _is_unplugged_and_replaced(self, lost: Attachment, after: frozenset[Attachment]) -> bool:
+        """Return whether a card outside any bond has no carrier, and another port takes the same frames."""
+        unplugged = self._site.unplugged_cards
+        if lost.port not in unplugged or lost.link != lost.port:
+            return False
+        old_mtu = min(map(self._old_tracer.mtu, lost.layers))
+        for other in after:
+            keeps_mtu = min(map(self._new_tracer.mtu, other.layers)) >= old_mtu
+            if other.port not in unplugged and other.tags == lost.tags and keeps_mtu:
+                return True
+        return False
 
     def _describe_lost_attachments(
         self, lost: Sequence[Attachment], remaining: Sequence[Attachment], *, names_tags: bool

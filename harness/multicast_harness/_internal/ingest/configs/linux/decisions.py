@@ -18,6 +18,7 @@ from .option_effects import rule_for
 UNKNOWN_TEXT = "this text is not part of a known host configuration"
 OTHER_HOST = "this line belongs to another host"
 """The prefix of the note that marks pasted lines as belonging to a different host."""
+MISSING_PREFIX = "an address without a prefix length is rejected or gets a default length"
 UNKNOWN_COMMAND = "the effect of this command is not evaluated"
 COMMAND_WORDS = 2
 """The hook keyword or prompt, and the program. Any argument of an unknown program may be a secret."""

@@ -33,7 +33,7 @@ from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface, 
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage, LineStatus
-from .decisions import Decision
+from .decisions import MISSING_PREFIX, Decision
 
 OVS = "openvswitch"
 PEER_PORT = "peer_port"
@@ -203,10 +203,7 @@ class Host:
             link.without_prefix.discard(text)
         elif needs_prefix:
             link.without_prefix.add(text)
-            self.decision.doubt_if(
-                lambda: text in link.without_prefix,
-                "an address without a prefix length is rejected or gets a default length",
-            )
+            self.decision.doubt_if(lambda: text in link.without_prefix, MISSING_PREFIX)
 
     def expect_kind(self, link: Link, kind: Kind | None) -> None:
         """Mark the current line as not understood if other lines give an interface a different type.

@@ -77,6 +77,11 @@ class Restarts:
                 names.add(name)
         return frozenset(names)
 
+    @property
+    def may_run_hooks(self) -> bool:
+        """Whether unchanged hooks may run again. ``ifreload`` runs the hooks of all interfaces."""
+        return NetworkTool.IFUPDOWN2 in self.tools or bool(self.interrupted)
+
     @cached_property
     def deleted(self) -> frozenset[str]:
         """The virtual interfaces that may return as new devices."""

@@ -1,0 +1,60 @@
+"""Find the running firewall rules that a hook discards when a step reloads the network of its host."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.needs.evidence import is_same_host
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.edited_archives import describe_lost_rules
+from multicast_harness._internal.ingest.live_commands import with_inserted_rule
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.host_files import StartupCommand
+from multicast_harness._internal.site.scripts.kernel_commands import Subject, Verb
+from .ordering.restarts import decide_restarts
+
+_KEEPS_RULES = frozenset({"-n", "--noflush"})
+
+
+def rules_lost_to_hooks(name: str, start: SiteState, end: SiteState, site: Site) -> Iterator[Assumption]:
+    """Yield an assumption for each hook that loads a collected rule file over unsaved rules."""
+    old, new = start.hosts[name], end.hosts[name]
+    firewall = end.firewalls.get(name)
+    new_texts = {file.path: file.text for file in firewall.originals} if firewall else {}
+    hooks = new.startup_commands
+    for index, hook in enumerate(hooks):
+        command = hook.command
+        loads_rules = command.subject is Subject.FIREWALL and command.verb is Verb.LOAD
+        if not loads_rules or not _KEEPS_RULES.isdisjoint(command.argv):
+            continue
+        saved = _collected_file(name, command.target, site)
+        restarts = decide_restarts(old, new, start)
+        is_added = all(entry.command != command for entry in old.startup_commands)
+        if saved is None or not (restarts.may_run_hooks or is_added) or restarts.change.needs_no_reload:
+            continue
+        new_text = new_texts.get(saved.path, saved.text())
+        restored = saved.with_text(_with_hook_rules(saved.text(), hooks[index + 1 :]))
+        if lost := describe_lost_rules(site, restored, saved.with_text(new_text)):
+            listing, line, problem = lost
+            reason = f"applying the network may run `{command.argv[0]}` in a hook, and {problem}"
+            yield AssumptionCode.UNSAVED_SETTING.assumption(file=listing, line=line, reason=reason)
+
+
+def _collected_file(host: str, path: str, site: Site) -> Member | None:
+    for member in (*site.edited_rule_files, *all_files(site.inputs)):
+        if member.snapshot and member.path == path and is_same_host(member.host, host, site):
+            return member
+    return None
+
+
+def _with_hook_rules(text: str, hooks: Sequence[StartupCommand]) -> str:
+    """Return a rule file that also contains the rules which some hooks add, in any order."""
+    for _, line, command in hooks:
+        if line.is_certain and command.chain is not None and command.verb in {Verb.ADD, Verb.INSERT}:
+            insertion, _ = command.chain.insert_rule(shlex.join(command.arguments))
+            text = with_inserted_rule(text, shlex.join(insertion.argv)) or text
+    return text
