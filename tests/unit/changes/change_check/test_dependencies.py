@@ -248,8 +248,8 @@ def test_unknown_global_line_counts_for_a_new_address_only_if_it_can_name_it(tmp
     assert cited(report.unverified) == ({("sw1.cfg", "frobnicate")} if is_doubtful else set())
 
 
-def test_unknown_global_line_counts_for_a_protocol_that_is_new_to_the_switch(tmp_path):
-    report = check_new_device(tmp_path, "10.48.10.12", switch(1, "frobnicate all\n"))
+def test_unknown_global_filter_counts_for_a_protocol_that_is_new_to_the_switch(tmp_path):
+    report = check_new_device(tmp_path, "10.48.10.12", switch(1, "frobnicate filter\n"))
 
     assert cited(report.unverified) == {("sw1.cfg", "frobnicate")}
 

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.cablings.open_links import End
 from multicast_harness._internal.changes.needs.crossings import (
     NewCrossing,
@@ -234,11 +234,19 @@ def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool
         return any(
             _may_act_on(line.ruleset, host, replace(packet, interface=interface)) for packet in packets
         )
+    return _selects_new_aspect(line, crossing)
+
+
+def _selects_new_aspect(line: IgnoredLine, crossing: _Crossing) -> bool:
+    """Return whether a line whose rules are unknown can distinguish the new properties of some traffic."""
     if isinstance(crossing.hop, PortHop):
         if line.selector is Selector.UNTAGGED:
             return crossing.hop.vlan == crossing.hop.port.untagged and not _NEW_PATH.isdisjoint(
                 crossing.aspects
             )
+        if line.scope.is_unselective and line.assumption.code is AssumptionCode.LINE_NOT_PARSED:
+            # The switch itself, or its handling of a group, may still be untested.
+            return not crossing.switch_aspects.isdisjoint({TrafficAspect.PORT, TrafficAspect.GROUP})
         if line.scope.is_uniform:  # It applies equally to the ports that already carry such traffic.
             return not _ASPECTS[line.selector].isdisjoint(crossing.switch_aspects - _OF_ONE_HOST)
     return not _ASPECTS[line.selector].isdisjoint(crossing.aspects)

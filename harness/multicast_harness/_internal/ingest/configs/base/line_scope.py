@@ -12,6 +12,7 @@ from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from .classify import rule_for
 from .line_coverage import Clause, LineCoverage
 from .line_rules import Rule
+from .unknown_statements import is_unselective
 
 _VLAN_INTERFACE = re.compile(r"interface (?:vlan|ve)|interfaces (?:irb|vlan) unit", re.IGNORECASE)
 _VLAN_LIST = re.compile(r"\bvlan(?:-list)? (\d[\d,-]*)$")
@@ -28,12 +29,14 @@ class LineScope:
     A line without ``subjects`` may apply to the whole switch. ``trusted_ports`` are exempt from the line.
     ``is_routed_only`` is true if the line configures the IP interface of a VLAN, which bridged frames bypass.
     ``is_uniform`` is true for an unknown, global statement that cannot name a port, a VLAN or an address.
+    ``is_unselective`` is true for an unknown, global statement that mentions no property of frames at all.
     """
 
     subjects: frozenset[str] = frozenset()
     trusted_ports: frozenset[str] = frozenset()
     is_routed_only: bool = False
     is_uniform: bool = False
+    is_unselective: bool = False
     rule: Rule | None = None
 
 
@@ -41,6 +44,9 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
     """Return the scope of a line. An unknown statement can be confined only by the block that contains it."""
     subjects = frozenset(ledger.subjects(line))
     clauses = ledger.clauses(line)
+    is_unknown = bool(clauses) and not subjects and not any(map(rule_for, clauses))
+    if is_unknown and all(is_unselective(device, clause) for clause in clauses):
+        return LineScope(is_uniform=True, is_unselective=True)
     if len(clauses) != 1:
         # A range or a group repeats one statement for each of its ports.
         rules = {rule_for(clause) for clause in clauses}
