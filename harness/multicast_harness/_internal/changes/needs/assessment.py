@@ -15,6 +15,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode, Transport
 from .catalogue import QUORUM, Need, NeedKind, corosync_needs, list_needs
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
+from .filters.routers import router_drops
 from .membership import Membership, derive_membership, incompatibility
 from .multicast import MulticastDelivery
 from .outcome_cache import OutcomeCache
@@ -98,6 +99,9 @@ class Assessment:
             if host in self.state.off:
                 return ConnectionOutcome(Health.BROKEN, f"{host} is off")
         traced = self._traced.outcome(connection)
+        for _, dropped in router_drops(self.state, connection):
+            if dropped.health.rank > traced.health.rank:
+                traced = replace(dropped, routes=traced.routes)
         # Switches flood the link-local group of VRRP, so only corosync's group depends on snooping.
         is_snooped = connection.group is not None and connection.protocol == UDP
         # The path is known if the outcome is not broken, and at most a firewall rule is uncertain.

@@ -14,6 +14,8 @@ _STAYS_DOWN = re.compile(
     re.IGNORECASE,
 )
 _NO_ARP = re.compile(r"ARP ?= ?(?:no|false|off|0)$|(?:post-|pre-)?up ip link set .* arp off$", re.IGNORECASE)
+_VIRTUAL_NAME = re.compile(r"(?:bond|team|vmbr|br)\d+")
+"""Matches the usual names of bonds and bridges, which no network card has."""
 
 
 def inactive_interfaces(host: Configuration, earlier: Configuration | None) -> set[str]:
@@ -44,7 +46,12 @@ def down_interfaces(device: Device) -> set[str]:
 
 
 def _undefined(device: Device) -> set[str]:
-    return {name for name, bridge in device.bridges.items() if bridge.snooping is State.UNKNOWN}
+    """Return the bridges and bonds to which the files refer without defining them."""
+    names = {name for name, bridge in device.bridges.items() if bridge.snooping is State.UNKNOWN}
+    for name, interface in device.network.interfaces.items():
+        if not interface.kind and _VIRTUAL_NAME.fullmatch(name):
+            names.add(name)
+    return names
 
 
 def kept_down(host: Configuration) -> set[str]:

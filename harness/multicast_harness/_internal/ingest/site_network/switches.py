@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import TypeVar
 
+from multicast_harness._internal.ingest.configs.routeros_forwarding import RouterOsForwarding
 from multicast_harness._internal.site.devices import Device, Feature, Port, vlan_subject
 from multicast_harness._internal.site.port_index import PortIndex
 from ..configs.read import Configuration
@@ -27,6 +28,11 @@ class Switch:
     configuration: Configuration
     parts: Mapping[str, Configuration] = field(default_factory=dict)
     declared: frozenset[int] = frozenset()
+
+    @cached_property
+    def forwarding(self) -> RouterOsForwarding | None:
+        """The firewall for routed packets, or None on a platform that uses access lists."""
+        return RouterOsForwarding(self.configuration.ledger) if self.device.platform == "routeros" else None
 
     @cached_property
     def device(self) -> Device:

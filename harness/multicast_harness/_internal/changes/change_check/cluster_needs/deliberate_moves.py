@@ -13,6 +13,7 @@ from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
 from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT, Health
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.end_state.results import gateway_need, subnet_need
+from multicast_harness._internal.changes.needs.filters.remote_access import OUTGOING_SERVICES
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.changes.needs.switching import outer_tag
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
@@ -20,23 +21,21 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP, Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan
 from ..line_diff import SettingChange, Unverified
 from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck
 from ..pairing import new_cluster_copies
+from .bond_members import can_replace, has_replacement
 from .renumbering import Renumbering
 
 Finding = Unverified | Assumption | ConnectivityLoss
 _NODE_LIST_KEYS = ("ring", "name", "nodeid", "{")
 _ELSEWHERE = IPv4Address("192.0.2.1")
-_OUTGOING = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260))
-"""Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
 _MOVED = "; this is assumed to be intended, because the cluster keeps all its needs"
 _RENUMBERED = "; guests and devices outside the input are assumed to use the new addresses too"
 _IDLE = "; this is assumed to be intended, because the node did not use the card on this port"
@@ -104,7 +103,11 @@ class DeliberateMoves:
             if renumbered := self._renumbered_ips(loss):
                 users = map(self._renumbering.remaining_user, renumbered)
                 return _unless_used(loss, users, code.assumption(file=file, reason=loss.reason + _RENUMBERED))
-        return replace(loss, is_lost_redundancy=self._only_carries_links(loss))
+        cards = list(self._cards_on_port(loss))
+        if cards and len(loss.cut_off) == 1 and cards[0].host not in loss.cut_off[0]:  # a stale description
+            loss = replace(loss, cut_off=(f"{cards[0].host} ({loss.selector})",))
+        is_drained = bool(cards) and all(has_replacement(self._check, card) for card in cards)
+        return replace(loss, is_lost_redundancy=is_drained or self._only_carries_links(loss))
 
     def _is_new_firewall(self, loss: ConnectivityLoss) -> bool:
         joins = loss.device in self._new.running and loss.device not in self._old.running
@@ -362,7 +365,7 @@ class DeliberateMoves:
                 return False  # The new port is down.
             before = self._old.switches[old.switch].group(old.port)
             after = self._new.switches[new.switch].group(new.port)
-            if after.name == before.name or not _can_replace(after, before):
+            if after.name == before.name or not can_replace(after, before):
                 return False
         return bool(cards)
 
@@ -540,13 +543,6 @@ def _vlan_lines(switch: Switch, port_name: str) -> set[tuple[str, int]]:
     return lines
 
 
-def _can_replace(new: Port, old: Port) -> bool:
-    """Return whether a port forwards all frames of another port, including those of guests."""
-    keeps_vlans = member_vlans(new) >= member_vlans(old) and untagged_vlan(new) == untagged_vlan(old)
-    has_same_filters = (new.acl_in, new.acl_out, new.protected) == (old.acl_in, old.acl_out, old.protected)
-    return keeps_vlans and has_same_filters and new.mtu == old.mtu
-
-
 def _is_idle(host: Host, card: str) -> bool:
     """Return whether the files of a host give a card neither an address nor an interface above it."""
     is_bridged = any(card in bridge.ports for bridge in host.device.bridges.values())
@@ -566,7 +562,7 @@ def _renumbers_node(old: ClusterConfig, new: ClusterConfig) -> bool:
 
 def _outgoing_packets(source: IPv4Address) -> Iterator[Packet]:
     """Yield a request to each of the common services outside the cluster."""
-    for protocol, port in _OUTGOING:
+    for protocol, port in OUTGOING_SERVICES:
         yield Packet(
             protocol=protocol,
             source=source,

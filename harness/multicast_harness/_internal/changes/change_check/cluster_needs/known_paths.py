@@ -23,10 +23,16 @@ def with_known_paths(inventory: Inventory, needs: NeedsCheck, new_site: Site) ->
         is_known = bool(cable.port) and not cable.is_guess and cable.switch in state.switches
         if is_known and card.host in state.running:
             card_ports.add((cable.switch, state.switches[cable.switch].group(cable.port).name))
+    gateways: set[str] = set()
+    for host in configured_nodes(state):
+        for route in host.routes:
+            if route.gateway is not None:
+                gateways.update(state.switching.address_owners.get(route.gateway, ()))
     is_on_link = _is_on_link(needs.before) and _is_on_link(needs.after)
     return replace(
         inventory,
         card_ports=frozenset(card_ports),
+        node_gateways=frozenset(gateways),
         is_on_link=is_on_link,
         idle_trunks=_idle_trunks(needs.after, new_site) if is_on_link else {},
     )

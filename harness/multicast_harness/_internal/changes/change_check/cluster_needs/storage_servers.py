@@ -12,6 +12,7 @@ from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.changes.needs.filters.access_lists import list_denials
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.ingest.address_references import address_references
 from multicast_harness._internal.ingest.load import Site
@@ -22,7 +23,7 @@ from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .nfs_exports import permits_mount
 from .stale_references import RemovedAddresses
-from .storage_paths import blocking_firewalls, list_denials, lost_path, may_lose_any_server
+from .storage_paths import blocking_firewalls, lost_path, may_lose_any_server
 
 _Finding = Unverified | Assumption
 

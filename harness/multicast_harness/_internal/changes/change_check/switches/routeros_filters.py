@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import asdict
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -34,7 +35,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
 from multicast_harness._internal.net.protocols.firewall.set_matching import Matcher
 from multicast_harness._internal.site.devices import Device
 from ..line_diff import SettingChange
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, PossibleDrop
 from .change import SwitchChange
 from .loss_findings import Finding
 from .routeros_items import list_users
@@ -227,5 +228,21 @@ def _report(
         yield ConnectivityLoss(
             device=switch.name, port="firewall", reason=reason, responsible=switch.culprits(changes)
         )
+    elif _are_forward_rules(switch, changes):  # The needs are traced through this chain.
+        for doubt in switch.unverified(changes, traffic.reason):
+            yield PossibleDrop(**asdict(doubt), host=switch.name)
     else:  # only an accept rule shows that the device routes such traffic
         yield from switch.unverified(changes, traffic.reason)
+
+
+def _are_forward_rules(switch: SwitchChange, changes: Sequence[SettingChange]) -> bool:
+    """Return whether all changes are in the IPv4 forward chain of the nodes' gateway."""
+    if switch.name not in switch.inventory.node_gateways:
+        return False
+    old, new = _forward_lines(switch.pair.old), _forward_lines(switch.pair.new)
+    return all(change.setting.line.number in (old if change.kind == "removed" else new) for change in changes)
+
+
+def _forward_lines(configuration: Configuration) -> set[int]:
+    rows = _export(configuration).rows.get("ip firewall filter", ())
+    return {row.line().number for row in rows if row.get("chain") == "forward"}

@@ -33,6 +33,7 @@ from .change import SwitchChange
 from .idle_subjects import disabled_subjects, idle_subjects
 from .loss_findings import Finding
 from .port_settings import has_generous_limit
+from .retired_networks import RetiredNetworks
 from .route_changes import RouteChanges
 from .routeros_filters import is_filter_rule
 from .routeros_items import is_firewall_rule, list_name, list_users, without_kept_properties
@@ -65,6 +66,7 @@ class UnstoredSettings:
     def __init__(self, switch: SwitchChange, underlay: Callable[[], Collection[IPv4Network]]) -> None:
         self._switch = switch
         self._routes = RouteChanges(switch, underlay)
+        self._retired = RetiredNetworks(switch)
         changes = [change for change in switch.pair.changes if not change.setting.is_stored]
         self._changes = without_kept_properties(changes)
 
@@ -104,6 +106,7 @@ class UnstoredSettings:
             or self._is_generous_limit(change)
             or self._lists_same_vlans_in_use(change)
             or self._moves_with_address(change)
+            or self._retired.explains(change)
         )
 
     def _moves_with_address(self, change: SettingChange) -> bool:

@@ -21,6 +21,7 @@ from multicast_harness._internal.scenario.values import LARGEST_MTU
 from multicast_harness._internal.site.link_rules import Segment
 from ..assessment import Assessment
 from ..delivery import ConnectionOutcome, Health
+from ..filters.remote_access import remote_access
 from ..switching import outer_tag
 from .edge_ports import EdgePorts
 from .subnets import configured_hosts, configured_nodes, is_internal
@@ -155,8 +156,23 @@ class Gateways:
         else:
             outcome = self._reach_new_gateway(entry.segments)
         if outcome.health is Health.HEALTHY:
-            return outcome
+            return self._new_filter_fault(host.name, gateway) or outcome
         return replace(outcome, reason=f"{entry.description}, but {outcome.reason}", is_guess=entry.is_guess)
+
+    def _new_filter_fault(self, node: str, gateway: Address) -> ConnectionOutcome | None:
+        """Return the effect of a filter that begins to isolate a node. An isolation in OLD is deliberate."""
+        if self._current is self._old:
+            return None
+        outcome = remote_access(self._current, node, gateway)
+        if outcome.health is Health.HEALTHY:
+            return None
+        old_hosts = configured_nodes(self._old.state)
+        # A joining node is compared with the members.
+        for host in [host for host in old_hosts if host.name == node] or old_hosts:
+            for old_gateway in _default_gateways(host):
+                if remote_access(self._old, host.name, old_gateway).health.rank >= outcome.health.rank:
+                    return None
+        return outcome
 
     def _address_fault(self, host: Host, interface: str, gateway: Address) -> str:
         """Return why a gateway cannot reply, if so. ifupdown accepts a gateway outside the subnet."""

@@ -1,7 +1,7 @@
 """Parse the filter, raw and NAT rules of a RouterOS firewall into netfilter rules.
 
 Addresses, protocols, ports and connection states become conditions. Every other property, including
-interfaces and lists, becomes an unknown match.
+interfaces and lists, becomes an unknown match. ``routeros_forwarding`` resolves these for single packets.
 """
 
 from __future__ import annotations

@@ -1,0 +1,84 @@
+"""Recognise the removed statements that served only a VLAN which the same change deletes."""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from functools import cached_property
+from ipaddress import IPv4Network
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
+from multicast_harness._internal.site.devices import RoutedInterface
+from ..line_diff import SettingChange
+from .change import SwitchChange
+
+_PER_INTERFACE = re.compile(
+    r"(?:protocols|forwarding-options|routing-instances|system services|router"
+    r"|/ip dhcp-(?:server|relay)|/ipv6 nd)"
+    r"(?: \S+)*? (?:passive-)?interface[ =](\S+)"
+)
+_PER_SUBNET = re.compile(
+    r"(?:router|ip dhcp pool|/ip dhcp-server) .*\bnetwork (?:.*\baddress=)?([\d.]+)(?:/| mask | )([\d.]+)"
+)
+
+
+class RetiredNetworks:
+    """The VLAN interfaces that a switch loses together with their VLANs and subnets.
+
+    The loss of their addresses is a separate finding, which the user must accept.
+    """
+
+    def __init__(self, switch: SwitchChange) -> None:
+        self._switch = switch
+
+    def explains(self, change: SettingChange) -> bool:
+        """Return whether a removed statement configures a service only for such an interface or subnet."""
+        if change.kind != "removed" or not self._interfaces:
+            return False
+        clause = change.setting.clause
+        if match := _PER_INTERFACE.match(str(clause)):
+            return any(interface.name.lower() == match[1].lower() for interface in self._interfaces)
+        return self._names_subnet(clause) or (clause.context or (clause.text,)) in self._pools
+
+    def _names_subnet(self, clause: Clause) -> bool:
+        match = _PER_SUBNET.match(str(clause))
+        subnet = _subnet(f"{match[1]}/{match[2]}") if match else None
+        return subnet is not None and any(_subnet(each.address) == subnet for each in self._interfaces)
+
+    @cached_property
+    def _pools(self) -> set[tuple[str, ...]]:
+        """The blocks of the DHCP pools whose only subnets are retired."""
+        ledger = self._switch.pair.old.ledger
+        is_retired: dict[tuple[str, ...], bool] = {}
+        for line in ledger.lines:
+            for clause in ledger.clauses(line):
+                if str(clause).startswith("ip dhcp pool ") and clause.text.startswith("network "):
+                    is_retired[clause.context] = is_retired.get(clause.context, True) and self._names_subnet(
+                        clause
+                    )
+        return {context for context in is_retired if is_retired[context]}
+
+    @cached_property
+    def _interfaces(self) -> list[RoutedInterface]:
+        new = self._switch.pair.new.device
+        # A new interface may be the successor of a removed interface, and need the same services.
+        if new.routed.keys() - self._switch.pair.old.device.routed.keys():
+            return []
+        remaining: list[IPv4Network] = []
+        for interface in new.routed.values():
+            remaining += filter(None, map(_subnet, interface.addresses))
+        retired = []
+        for name, interface in self._switch.pair.old.device.routed.items():
+            subnet = _subnet(interface.address)
+            is_deleted = (
+                interface.vlan is not None and interface.vlan not in new.vlans and name not in new.routed
+            )
+            if is_deleted and subnet is not None and not any(map(subnet.overlaps, remaining)):
+                retired.append(interface)
+        return retired
+
+
+def _subnet(address: str) -> IPv4Network | None:
+    with suppress(ValueError):
+        return IPv4Network(address, strict=False)
+    return None

@@ -1,0 +1,1 @@
+"""The filters between the nodes and the devices outside the input."""

@@ -1,0 +1,182 @@
+"""An option accepts the intended effect of a change, but never the loss of a need."""
+
+import pytest
+
+pytestmark = pytest.mark.slow
+NODES = (1, 2, 3)
+STORAGE = {"pve1/etc/pve/storage.cfg": "nfs: nas\n\texport /tank\n\tserver 10.0.40.5\n"}
+FLOW = ["tcp:10.0.40.5:2049"]
+BRIDGE = (
+    "auto vmbr0\niface vmbr0 inet static\n address 10.0.10.1{}/24\n gateway 10.0.10.1\n bridge-ports {}\n"
+)
+BOND = (
+    "auto bond0\niface bond0 inet manual\n"
+    " bond-slaves eno1 eno2\n bond-mode active-backup\n bond-miimon 100\n"
+)
+
+
+def cluster(bond=""):
+    files, nodes = {}, ""
+    for number in NODES:
+        nodes += f"node {{\nname: pve{number}\nnodeid: {number}\nring0_addr: 10.0.10.1{number}\n}}\n"
+        files[f"pve{number}/etc/network/interfaces"] = bond + BRIDGE.format(
+            number, "bond0" if bond else "eno1"
+        )
+    totem = "totem {\nversion: 2\ncluster_name: lab\ntransport: knet\n}\n"
+    quorum = "quorum {\nprovider: corosync_votequorum\n}\n"
+    return files | {"corosync.conf": f"{totem}{quorum}nodelist {{\n{nodes}}}\n"}
+
+
+def edited(files, name, old, new):
+    assert old in files[name]
+    return files | {name: files[name].replace(old, new)}
+
+
+ROUTER = """\
+# 2026-01-01 10:00:00 by RouterOS 7.16
+/interface bridge
+add name=bridge1 vlan-filtering=yes
+/interface vlan
+add interface=bridge1 name=vlan10 vlan-id=10
+add interface=bridge1 name=vlan40 vlan-id=40
+/interface list
+add name=LAN
+/interface list member
+add interface=vlan10 list=LAN
+/interface bridge port
+add bridge=bridge1 interface=ether1 pvid=10 comment="pve1 eno1"
+add bridge=bridge1 interface=ether2 pvid=10 comment="pve2 eno1"
+add bridge=bridge1 interface=ether3 pvid=10 comment="pve3 eno1"
+add bridge=bridge1 interface=ether4 pvid=40
+/interface bridge vlan
+add bridge=bridge1 tagged=bridge1 vlan-ids=10
+add bridge=bridge1 tagged=bridge1 vlan-ids=40
+/ip address
+add address=10.0.10.1/24 interface=vlan10
+add address=10.0.40.1/24 interface=vlan40
+/ip dhcp-client
+add interface=ether8
+/ip firewall address-list
+add address=10.0.10.8/29 list=nodes
+add address=10.0.10.8/30 list=few
+/ip firewall filter
+add action=accept chain=forward connection-state=established,related
+add action=accept chain=forward in-interface-list=LAN out-interface=ether8
+add action=accept chain=forward in-interface=vlan10 out-interface=vlan40
+add action=drop chain=forward
+"""
+
+
+@pytest.mark.parametrize("is_flow", [False, True])
+@pytest.mark.parametrize(
+    ("match", "status"),
+    [
+        ("protocol=tcp dst-port=22,2049", "passed"),
+        ("protocol=tcp dst-port=22,443", "failed"),
+        ("src-address-list=nodes", "passed"),
+        ("src-address-list=few", "failed"),
+        ("src-address-list=mistyped", "failed"),
+        ("packet-mark=storage", "unverified"),
+    ],
+)
+def test_forward_rule_applies_to_routed_server(check_hosts, match, status, is_flow):
+    old = cluster() | {"gw.rsc": ROUTER} | ({} if is_flow else STORAGE)
+    new = edited(old, "gw.rsc", "out-interface=vlan40", f"out-interface=vlan40 {match}")
+
+    assert check_hosts(old, new, accept_loss=["firewall"], flows=FLOW * is_flow).status == status
+
+
+@pytest.mark.parametrize("edit", [("established,", ""), ("list=LAN out", "list=!LAN out")])
+def test_forward_chain_that_isolates_nodes_fails(check_hosts, edit):
+    old = cluster() | {"gw.rsc": ROUTER}
+
+    assert check_hosts(old, edited(old, "gw.rsc", *edit), accept_loss=["firewall"]).status == "failed"
+
+
+def catalyst(extra="", cards=(1,)):
+    text = "version 16.12\nhostname sw\nvtp mode transparent\nvlan 10\nvlan 20\n"
+    cables = "Device A,Termination A,Device B,Termination B\n"
+    for number in NODES:
+        for card in cards:
+            name = f"GigabitEthernet1/0/{card}{number}"
+            text += f"interface {name}\n switchport mode trunk\n switchport trunk native vlan 10\n"
+            text += f" description mail{card}{number}\n"
+            cables += f"pve{number},eno{card},sw,{name}\n"
+    text += "interface GigabitEthernet1/0/48\n description uplink\n switchport mode trunk\n"
+    return {"sw.cfg": f"{text}{extra}end\n", "cables.csv": cables}
+
+
+@pytest.mark.parametrize(
+    ("entries", "flows", "status"),
+    [
+        ("deny tcp any 10.0.10.0 0.0.0.255 eq 22\n permit ip any any", FLOW, "passed"),
+        ("permit ip 10.9.0.0 0.0.0.255 any\n deny tcp any any eq 22", [], "failed"),
+        ("permit tcp 10.9.0.0 0.0.0.255 any eq 22\n permit icmp any any", [], "failed"),
+        ("permit ip 10.0.0.0 0.255.255.255 any\n deny ip any any", FLOW, "passed"),
+        ("deny ip host 10.0.40.5 any\n permit ip any any", FLOW, "failed"),
+    ],
+)
+def test_accepted_uplink_list_must_pass_the_needs(check_hosts, entries, flows, status):
+    new = cluster() | catalyst(f" ip access-group EDGE in\nip access-list extended EDGE\n {entries}\n")
+
+    assert check_hosts(cluster() | catalyst(), new, accept_loss=["Gi1/0/48"], flows=flows).status == status
+
+
+def test_bridge_on_undefined_bond_fails_although_accepted(check_hosts):
+    old = cluster(BOND) | catalyst(cards=(1, 2))
+    new = edited(old, "pve2/etc/network/interfaces", "ports bond0", "ports bond1")
+
+    assert check_hosts(old, new, accept_loss=["pve2:"]).status == "failed"
+
+
+@pytest.mark.parametrize(
+    ("bond", "other_port", "status"),
+    [
+        (BOND, "", "passed"),
+        (BOND, " shutdown\n", "failed"),
+        (BOND, " switchport trunk allowed vlan 10\n", "failed"),
+        (BOND.replace("100", "0"), "", "failed"),
+    ],
+)
+def test_drained_bond_member_needs_equivalent_port(check_hosts, bond, other_port, status):
+    old = edited(cluster(bond) | catalyst(cards=(1, 2)), "sw.cfg", "mail11\n", f"mail11\n{other_port}")
+    new = edited(old, "sw.cfg", "mail21\n", "mail21\n shutdown\n")
+
+    assert check_hosts(old, new, accept_degraded=True).status == status
+
+
+@pytest.mark.parametrize(
+    ("line", "status"),
+    [
+        ("frobnicate idle timeout 20", "passed"),
+        ("frobnicate 20", "unverified"),
+        ("frobnicate tagged", "unverified"),
+    ],
+)
+def test_unknown_global_line_matters_if_it_can_select_new_vlan(check_hosts, line, status):
+    old = edited(cluster() | catalyst(), "sw.cfg", "vtp mode", f"{line}\nvtp mode")
+    new = dict(old)
+    for number in NODES:
+        stanza = f"auto eno1.20\niface eno1.20 inet static\n address 10.0.20.{number}/24\n"
+        new[f"pve{number}/etc/network/interfaces"] += stanza
+
+    assert check_hosts(old, new).status == status
+
+
+@pytest.mark.parametrize(("removed", "status"), [(30, "passed"), (40, "unverified")])
+@pytest.mark.parametrize(
+    "statement",
+    [
+        " network 10.0.{}.0 0.0.0.255 area 0\n",
+        " no passive-interface Vlan{}\n",
+        "ip dhcp pool P{0}\n network 10.0.{0}.0 255.255.255.0\n default-router 10.0.{0}.1\n",
+    ],
+)
+def test_only_services_of_retired_vlan_may_be_removed(check_hosts, statement, removed, status):
+    vlan = "vlan {0}\ninterface Vlan{0}\n ip address 10.0.{0}.1 255.255.255.0\n"
+    old = catalyst(
+        vlan.format(30) + vlan.format(40) + "router ospf 1\n" + statement.format(30) + statement.format(40)
+    )
+    new = edited(edited(old, "sw.cfg", vlan.format(30), ""), "sw.cfg", statement.format(removed), "")
+
+    assert check_hosts(old, new, accept_loss=["vlan:30"]).status == status
