@@ -20,8 +20,8 @@ _TOPICS = (
     # frame sizes
     r"mtu|mru|jumbo|giant|frame|packet|fragment|size|length|\bmss",
     # filters and limits
-    r"acl|access|filter|firewall|secur|protect|guard|inspect|isolat|polic|limit|storm|suppress|verif",
-    r"\b(?:deny|permit|drop|discard|block|restrict|rule|class|qos|d?dos|attack|defen[cds]|auth|max|rate)",
+    r"acl|qos|access|filter|firewall|secur|protect|guard|inspect|isolat|polic|limit|storm|suppress|verif",
+    r"\b(?:deny|permit|drop|discard|block|restrict|rule|class|d?dos|attack|defen[cds]|auth|max|rate)",
     # addresses and protocols
     r"\b(?:mac|arp|nd\b|tcp|udp|dhcp|rout|vrf|source|destination|learn|forward|mirror|traffic)|flow",
     # LAGs and spanning tree
