@@ -19,6 +19,8 @@ from multicast_harness._internal.ingest.guest_files import (
     read_guest_devices,
 )
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import carried_vlans
 from multicast_harness._internal.site.vlan_ranges import format_vlans
@@ -28,6 +30,7 @@ from ..hosts.proxmox_sdn import vnet_devices
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..losses import ConnectivityLoss, PossibleLoss
 from ..needs_check import NeedsCheck
+from .guest_gateways import domain_addresses
 
 _Finding = Unverified | ConnectivityLoss
 _PLAIN_OPTIONS = frozenset({"name", "type", "queues", "firewall", "ip", "gw"})
@@ -69,6 +72,18 @@ class _Network:
         """Return the segments that a device enters, or None if a switch port is unknown."""
         return self.paths.reach(node, self.state.hosts[node].tracer.from_guest(device.bridge, device.tags))
 
+    def possible_segments(self, device: GuestDevice, node: str) -> frozenset[Segment]:
+        """Return the segments that a device enters. Behind an unknown port, the cable is a guess."""
+        reach = self.reach(device, node)
+        if reach is not None:
+            return reach.segments
+        segments = set()
+        for attachment in self.state.hosts[node].tracer.from_guest(device.bridge, device.tags):
+            port = self.paths.state.switching.port_of.get(Card(node, attachment.port))
+            if port is not None and (segment := port.segment(next(iter(attachment.tags), None))):
+                segments.add(segment)
+        return frozenset(segments)
+
     def vlans(self, device: GuestDevice) -> tuple[int, ...]:
         """Return the VLANs of a device on the switches, or its tag if a switch port is unknown."""
         vlans: set[int] = set()
@@ -106,6 +121,8 @@ class GuestCheck:
                     findings += self._edited_device(device, earlier, node)
                 elif node in self._old.state.running:
                     findings += self._unchanged_device(device, node)
+                if earlier is not None and GUEST_VLANS not in self._new.state.setting.ignored:
+                    findings += self._lost_gateway(device, earlier, node)
             faults = [finding for finding in findings if isinstance(finding, FaultyLine)]
             yield from faults[:1] or dict.fromkeys(findings)
 
@@ -141,6 +158,28 @@ class GuestCheck:
             yield _fault(device, "that network no longer reaches a router or an uplink")
         elif before and before.segments and old.vlans(device) != new.vlans(device):
             yield self._loss(device, device, f"leaves {format_vlans(old.vlans(device))}")
+
+    def _lost_gateway(self, device: GuestDevice, earlier: GuestDevice, node: str) -> Iterator[Unverified]:
+        """Require that a device which stays in its VLAN keeps the gateway that a switch provides in OLD."""
+        old, new = self._old, self._new
+        old_nodes = old.nodes(earlier)
+        if not old_nodes or old.vlans(earlier) != new.vlans(device):
+            return
+        old_segments = old.possible_segments(earlier, node if node in old_nodes else old_nodes[0])
+        before = domain_addresses(old.paths.state, old_segments)
+        after = domain_addresses(new.paths.state, new.possible_segments(device, node))
+        configured = {parse_address(device.options.get(key, "")) for key in ("gw", "gw6")} - {None}
+        gateways = before.active & configured if configured else before.gateways
+        lost = min(map(str, gateways - after.active), default="")
+        if not lost:
+            return
+        remedy = f"keep the address, or add --ignore-need {GUEST_VLANS} if the guests have another router"
+        is_certain = bool(configured) or (bool(before.virtual) and not after.gateways)
+        if is_certain and new.reach(device, node) is not None:
+            yield _fault(device, f"that network loses its gateway {lost}")
+        else:
+            doubt = _doubt(device, f"that network loses {lost}, which may be its gateway")
+            yield EndangeredNeed.instead_of(doubt, remedy)
 
     def _edited_device(
         self, device: GuestDevice, earlier: GuestDevice | None, node: str
