@@ -99,6 +99,8 @@ class SwitchTranscriber:
         found |= vlan_settings(self.device_in(number), number, self.labels(number))
         if found.get("address") not in self.addresses and (number == self.cluster_vlan or not self.connected):
             found.pop("address", None)
+        if svi is not None and self._is_shared_anycast(svi):
+            found.pop("address", None)  # The addresses of a scenario are unique.
         unit = _NUMBERED_SVI.fullmatch(svi.name) if svi is not None and svi.address != "none" else None
         if unit and (int(unit[1]) != number or "address" not in found):  # an address implies the usual unit
             found["svi_unit"] = int(unit[1])
@@ -127,6 +129,15 @@ class SwitchTranscriber:
     @property
     def _device(self) -> Device:
         return self.index.devices[self.name]
+
+    def _is_shared_anycast(self, svi: RoutedInterface) -> bool:
+        """Return whether several switches have the address of an SVI, all of them as an anycast gateway."""
+        owners = []
+        for device in self.index.devices.values():
+            other = svi_of(device, svi.vlan)
+            if other is not None and other.address == svi.address:
+                owners.append(other)
+        return len(owners) > 1 and all(owner.is_anycast for owner in owners)
 
     def _applied_acls(self, user: Port | RoutedInterface) -> _Entry:
         applied = {"acl_in": user.acl_in, "acl_out": user.acl_out}
