@@ -250,3 +250,135 @@ def test_member_with_an_outdated_corosync_conf_fails():
     report = check([copy_to_nodes], [sub(f"n[12]/{CLUSTER_FILES}", "config_version: ", r"\g<0>1")])
 
     assert [line.file for line in report.responsible] == ["new/n3/etc/corosync/corosync.conf"]
+
+
+GATEWAY = "interface Vlan30\n ip address 10.0.30.1 255.255.255.0\n"
+VIRTUAL_GATEWAY = "interface Vlan30\n ip address 10.0.30.2 255.255.255.0\n vrrp 1 ip 10.0.30.1\n"
+GATEWAY_SHUTDOWN = sub(SWITCH, "interface Vlan30\n", "interface Vlan30\n shutdown\n")
+
+
+def container(gateway):
+    device = f"net0: name=eth0,bridge=vmbr0,tag=30,ip=10.0.30.9/24,gw={gateway}\n"
+    return write("n1/etc/pve/lxc/100.conf", device)
+
+
+def second_switch(vlans, more=""):
+    """Return the edits that add a switch, whose end of the link carries some VLANs."""
+    link = "interface GigabitEthernet1/0/23\n description {} Gi1/0/23\n switchport " + TRUNK + "\n"
+    far_end = link.format("ash").replace("20,30", vlans)
+    text = f"version 15.2\nhostname fir\nip routing\nvlan 20,30\n{far_end}{more}"
+    return [append(SWITCH, link.format("fir")), write("fir.cfg", text)]
+
+
+@pytest.mark.parametrize(
+    ("preparation", "interface", "ignored", "status"),
+    [
+        ([*ROUTED, GUEST], VIRTUAL_GATEWAY, [], "failed"),
+        ([*ROUTED, GUEST], GATEWAY, [], "unverified"),
+        ([*ROUTED, GUEST], GATEWAY, ["guest-vlans"], "passed"),
+        ([*ROUTED, container("10.0.30.1")], GATEWAY, [], "failed"),
+        ([*ROUTED, container("10.0.30.254")], GATEWAY, [], "passed"),
+        ([GUEST], GATEWAY, [], "passed"),
+        (ROUTED, GATEWAY, [], "passed"),
+    ],
+    ids=["virtual", "plain", "ignored", "configured", "other router", "management address", "no guest"],
+)
+def test_accepted_loss_of_an_svi_does_not_cover_a_guest_gateway(preparation, interface, ignored, status):
+    site = [*BRIDGED, UPLINK, *preparation, append(SWITCH, interface)]
+
+    assert check(site, [GATEWAY_SHUTDOWN], accept_loss=["Vlan30"], ignore_needs=ignored).status == status
+
+
+@pytest.mark.parametrize(
+    ("vlans", "address", "status"),
+    [("20,30", "30.1", "passed"), ("20", "30.1", "failed"), ("20,30", "30.3", "failed")],
+)
+def test_guest_gateway_may_move_to_a_reachable_switch(vlans, address, status):
+    site = [*BRIDGED, UPLINK, *ROUTED, container("10.0.30.1"), *second_switch(vlans), append(SWITCH, GATEWAY)]
+    move = [sub(SWITCH, GATEWAY, ""), append("fir.cfg", GATEWAY.replace("30.1", address))]
+
+    assert check(site, move, accept_loss=["Vlan30"]).status == status
+
+
+@pytest.mark.parametrize(("keyword", "status"), [("virtual ", "passed"), ("", "unverified")])
+def test_only_anycast_gateways_may_share_an_address(tmp_path, monkeypatch, keyword, status):
+    monkeypatch.undo()  # The simulation requires unique addresses.
+    monkeypatch.chdir(tmp_path)
+    interface = "interface Vlan30\n ip address {}10.0.30.1/24\n"
+    site = [
+        *BRIDGED,
+        append(INTERFACES, "auto vmbr0.30\niface vmbr0.30 inet static\n"),
+        *(append(f"n{node}/etc/network/interfaces", f" address 10.0.30.1{node}/24\n") for node in "123"),
+        *second_switch("20,30"),
+        append(SWITCH, interface.format("virtual ")),
+        sub("*.cfg", "version 15.2", "! device: leaf (DCS-7050SX3, EOS-4.30.1F)"),
+    ]
+
+    assert check(site, [append("fir.cfg", interface.format(keyword))]).status == status
+
+
+@pytest.mark.parametrize(
+    ("frame_types", "status"),
+    [
+        ("admit-only-untagged-and-priority-tagged", "passed"),
+        ("admit-all", "unverified"),
+        ("admit-only-vlan-tagged", "failed"),
+    ],
+)
+def test_ingress_filtering_is_harmless_on_an_untagged_port(frame_types, status):
+    edit = sub(SWITCH, "pvid=20", f"pvid=20 frame-types={frame_types} ingress-filtering=yes")
+
+    assert check([], [edit], routeros()).status == status
+
+
+@pytest.mark.parametrize(
+    ("mode", "has_bond", "passes"),
+    [("lacp", True, True), ("lacp", False, False), ("trunk", True, False), ("", False, False)],
+)
+def test_configured_lacp_lag_replaces_dynamic_lacp(mode, has_bond, passes):
+    switch = '; JL253A Configuration Editor; Created on release #WC.16.10.0021\nhostname "ash"\n'
+    for port, card in enumerate(("n2 eno1", "n3 eno1", "n1 eno1", "n1 eno2"), 1):
+        switch += f'interface {port}\n   name "{card}"\n   lacp passive\n'
+        switch += "   poe-lldp-detect enabled\n   exit\n"
+    switch += "vlan 20\n   untagged 1-4\n   exit\n"
+    edits = [sub(SWITCH, r'(n1 eno."\n)   lacp passive\n', r"\1")]
+    if mode:
+        edits += [sub(SWITCH, '"ash"', f'"ash"\ntrunk 3-4 trk1 {mode}'), sub(SWITCH, "1-4", "1-2,Trk1")]
+    if has_bond:
+        edits.append(write(FIRST, BOND.format(number=1)))
+
+    assert (check([], edits, switch, accept_loss=ALL_LOSSES).status == "passed") is passes
+
+
+VPC = "vpc domain 4\n peer-keepalive destination 10.9.0.2 source 10.9.0.1\n"
+ERSPAN = "monitor session 2 type erspan-source\n erspan-id 2\n destination ip 10.9.0.9\n"
+
+
+@pytest.mark.parametrize(
+    ("lines", "passes"),
+    [
+        (VPC, True),
+        (ERSPAN + "monitor erspan origin ip-address 10.9.0.1 global\n", True),
+        ("monitor session 1\n destination interface Ethernet3/2\n", True),
+        ("monitor session 1\n destination interface Ethernet1/9\n", False),
+        ("monitor session 1\n destination interface Ethernet1/8-10\n", False),
+        ("monitor session 2 type erspan-destination\n destination interface Ethernet1/9\n", False),
+    ],
+)
+def test_port_move_depends_only_on_the_features_of_the_new_port(lines, passes):
+    switch = "!Command: show running-config\nhostname ash\nfeature vpc\nvlan 1,20\n"
+    switch += "interface port-channel9\n switchport mode trunk\n vpc peer-link\n"
+    switch += "interface Ethernet1/48\n switchport mode trunk\n channel-group 9\n"
+    for port, card in ((1, "n1 eno1"), (2, "n2 eno1"), (3, "n3 eno1"), (9, "spare")):
+        switch += f"interface Ethernet1/{port}\n description {card}\n switchport access vlan 20\n"
+        switch += " spanning-tree port type edge\n"
+    move = [sub(SWITCH, "n3 eno1", "unused"), sub(SWITCH, "spare", "n3 eno1")]
+
+    assert (check([], move, switch + lines).status == "passed") is passes
+
+
+@pytest.mark.parametrize(("domain", "status"), [("", "passed"), (VPC, "unverified")])
+def test_larger_packets_on_a_port_channel_depend_on_the_unknown_vpc_peer(domain, status):
+    switch = nexus(lag=" mtu 9216\n", member=" mtu 9216\n") + domain
+
+    assert check([], [append(INTERFACES, " mtu 9000\n")], switch, BOND).status == status

@@ -18,11 +18,17 @@ from multicast_harness._internal.ingest.configs.base.classify import (
     rule_for,
     virtual_address,
 )
+from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import (
     INDEPENDENT_OBJECTS,
     Effect,
     Impact,
     Rule,
+)
+from multicast_harness._internal.ingest.configs.base.setting_effects.links import (
+    DYNAMIC_LACP,
+    INGRESS_FILTERING,
+    UNTAGGED_FRAMES_ONLY,
 )
 from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -103,6 +109,7 @@ class UnstoredSettings:
             or self._is_harmless_list_entry(change)
             or self._keeps_all_lags(change)
             or self._only_marks(change)
+            or self._follows_from_port_mode(change)
             or self._is_generous_limit(change)
             or self._lists_same_vlans_in_use(change)
             or self._moves_with_address(change)
@@ -148,6 +155,23 @@ class UnstoredSettings:
         sets_limit = port.lines.get("storm_control") == change.setting.line.number
         only_drops_excess = port.storm_control.rate_bps is not None
         return sets_limit and only_drops_excess and has_generous_limit(self._switch, port)
+
+    def _follows_from_port_mode(self, change: SettingChange) -> bool:
+        """Return whether the new mode of a port, which the model evaluates, makes a statement redundant."""
+        port = self._switch.new_ports.get(change.setting.port)
+        if port is None:
+            return False
+        rule = rule_for(change.setting.clause)
+        if rule is INGRESS_FILTERING:
+            # A port is always a member of the VLAN that its untagged frames enter.
+            ledger = self._switch.pair.new.ledger
+            untagged_only = Clause(context=change.setting.clause.context, text=UNTAGGED_FRAMES_ONLY)
+            return port.mode == "access" and any(
+                untagged_only in ledger.clauses(line) for line in ledger.lines
+            )
+        if rule is DYNAMIC_LACP and change.kind == "removed" and port.lag:
+            return self._switch.new_lag_or_port(port).lacp == "active"
+        return False
 
     def _only_marks(self, change: SettingChange) -> bool:
         """Return whether a statement applies a policy that drops nothing, or defines a new part of it."""

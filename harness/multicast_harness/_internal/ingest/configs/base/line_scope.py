@@ -19,6 +19,8 @@ _VLAN_LIST = re.compile(r"\bvlan(?:-list)? (\d[\d,-]*)$")
 _VLAN_NAME = re.compile(r"secure-access-port vlan (\S+)")
 _PORT_LIST = re.compile(r",| (?:-|to) |\d-\d")
 _ARP_INSPECTION = re.compile(r"ip arp inspection vlan |arp[- ](?:protect|inspection) vlan ")
+_MIRROR_DESTINATION = re.compile(r"monitor session \d+ destination interface (Ethernet\d+(?:/\d+)+)")
+_VPC_DOMAIN = re.compile(r"vpc domain \d+(?: (?:peer-keepalive|system-mac|system-priority) .*)?")
 _TRUSTED_PORT = re.compile(r"(?:ip )?arp[- ](?:inspection|protect) trust$")
 
 
@@ -45,8 +47,12 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
     subjects = frozenset(ledger.subjects(line))
     clauses = ledger.clauses(line)
     is_unknown = bool(clauses) and not subjects and not any(map(rule_for, clauses))
-    if is_unknown and all(is_unselective(device, clause) for clause in clauses):
-        return LineScope(is_uniform=True, is_unselective=True)
+    if is_unknown:
+        return LineScope(
+            is_routed_only=len(clauses) == 1 and _VLAN_INTERFACE.match(str(clauses[0])) is not None,
+            is_uniform=len(clauses) == 1 and not _may_name_subject(device, clauses[0]),
+            is_unselective=all(is_unselective(device, clause) for clause in clauses),
+        )
     if len(clauses) != 1:
         # A range or a group repeats one statement for each of its ports.
         rules = {rule_for(clause) for clause in clauses}
@@ -59,7 +65,6 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
         subjects=subjects,
         trusted_ports=arp_trusted_ports(ledger) if _ARP_INSPECTION.match(clause.text) else frozenset(),
         is_routed_only=_VLAN_INTERFACE.match(str(clause)) is not None,
-        is_uniform=not subjects and rule is None and not _may_name_subject(device, clause),
         rule=rule,
     )
 
@@ -78,6 +83,8 @@ def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:
     if match := _VLAN_NAME.search(clause.text):
         named = [number for number, vlan in device.vlans.items() if vlan.name == match[1]]
         return frozenset(map(vlan_subject, named))
+    if _VPC_DOMAIN.fullmatch(str(clause)):
+        return frozenset(device.lags)  # Every vPC is a port channel, and so is the peer link.
     if _PORT_LIST.search(clause.text):
         return frozenset()  # A range covers ports that it does not name.
     names = set()
@@ -86,6 +93,8 @@ def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:
         port = None if word.isdecimal() else find_port(device, word.removesuffix(".0"))
         if port is not None:
             names.add(port.name)
+    if not names and (match := _MIRROR_DESTINATION.fullmatch(str(clause))):
+        names.add(match[1])  # The file has no block for this port.
     return frozenset(names)
 
 

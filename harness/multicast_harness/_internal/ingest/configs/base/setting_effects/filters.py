@@ -56,6 +56,12 @@ FILTERS = (
         r"port-isolate|protected-port|filter source-port|portfilter|isolate-list",
     ),
     unmodelled(Effect.RESTRICTS, "disabling layer 2 switching", r"route-only"),
+    setting(
+        Effect.RESTRICTS,
+        "port mirroring is not modelled",
+        # An ERSPAN source sends its copies through a tunnel, so it takes no port out of service.
+        r"monitor session \d+ type erspan-source(?! destination interface)|monitor erspan origin",
+    ),
     unmodelled(
         Effect.RESTRICTS,
         "port mirroring",

@@ -66,8 +66,14 @@ SPANNING_TREE_SETTINGS = (
 
 INGRESS_FILTERING = setting(Effect.RESTRICTS, _LINK, rf"{ROUTEROS_BRIDGE} ingress-filtering=yes")
 """Drops the frames of VLANs that a port is not a member of. Every port of the model does so."""
+UNTAGGED_FRAMES_ONLY = "frame-types=admit-only-untagged-and-priority-tagged"
+"""The RouterOS property that leaves no frames for ingress filtering to drop."""
+
+DYNAMIC_LACP = setting(Effect.INTERRUPTS, _LINK, r"lacp (?:active|passive)$")
+"""Lets a ProCurve port form a dynamic LAG. A member of a configured LAG does not have this statement."""
 
 LINK_SETTINGS = (
+    DYNAMIC_LACP,
     setting(
         Effect.TUNES,
         _LINK,
@@ -120,5 +126,8 @@ LINK_SETTINGS = (
         Effect.ENABLES,
         "power over Ethernet is not modelled",
         r"power inline|poe|power-over-ethernet|inline power|/interface ethernet (?:poe )?poe-\S+",
+    ),
+    setting(
+        Effect.INTERRUPTS, "power over Ethernet is not modelled", r"poe-(?:lldp-detect|allocate-by|value)"
     ),
 )
