@@ -184,7 +184,6 @@ class AssumptionCode(StrEnum):
 
     FILE_NOT_READ = "file-not-read", AssumptionKind.NOT_PARSED
     LINE_NOT_PARSED = "line-not-parsed", AssumptionKind.NOT_PARSED
-    LINE_ASSUMED_HARMLESS = "line-assumed-harmless", AssumptionKind.NOT_PARSED
     MULTICAST_LINE_NOT_PARSED = "multicast-line-not-parsed", AssumptionKind.NOT_PARSED
     FIREWALL_NOT_PARSED = "firewall-not-parsed", AssumptionKind.NOT_PARSED
     CLUSTER_KEY_UNKNOWN = "cluster-key-unknown", AssumptionKind.NOT_PARSED

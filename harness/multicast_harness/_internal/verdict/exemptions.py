@@ -286,7 +286,6 @@ EXEMPTIONS = (
         claims=(Claim.CHANGE,),
         codes=(
             Code.CHANGE_OUT_OF_SCOPE,
-            Code.LINE_ASSUMED_HARMLESS,
             Code.CLUSTER_TRAFFIC_ONLY,
             Code.CONNECTION_TRACKING,
             Code.STATE_NOT_RESTORED,

@@ -248,18 +248,8 @@ def test_unknown_global_line_counts_for_a_new_address_only_if_it_can_name_it(tmp
     assert cited(report.unverified) == ({("sw1.cfg", "frobnicate")} if is_doubtful else set())
 
 
-@pytest.mark.parametrize(
-    ("line", "is_listed"), [("frobnicate all", True), ("frobnicate filter", False), ("ip cef", False)]
-)
-def test_line_that_only_its_keywords_exempt_is_listed(tmp_path, line, is_listed):
-    report = check_new_device(tmp_path, "10.48.10.12", switch(1, f"{line}\n"))
-
-    listed = [entry.text for entry in report.result.assumptions if entry.code == "line-assumed-harmless"]
-    assert listed == ([line] if is_listed else [])
-
-
-def test_unknown_global_filter_counts_for_a_protocol_that_is_new_to_the_switch(tmp_path):
-    report = check_new_device(tmp_path, "10.48.10.12", switch(1, "frobnicate filter\n"))
+def test_unknown_global_line_counts_for_a_protocol_that_is_new_to_the_switch(tmp_path):
+    report = check_new_device(tmp_path, "10.48.10.12", switch(1, "frobnicate all\n"))
 
     assert cited(report.unverified) == {("sw1.cfg", "frobnicate")}
 

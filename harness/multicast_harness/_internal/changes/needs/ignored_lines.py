@@ -90,11 +90,6 @@ class IgnoredLines:
     def __bool__(self) -> bool:
         return any(self._by_file.values())
 
-    @property
-    def has_unselective_line(self) -> bool:
-        """Whether any switch has an unknown, global line that mentions no property of frames."""
-        return any(line.scope.is_unselective for lines in self._by_file.values() for line in lines)
-
     def _add_switches(self, state: SiteState) -> None:
         layout = state.layout()
         by_source: dict[str, dict[Assumption, None]] = {}

@@ -5,14 +5,13 @@ from __future__ import annotations
 from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.changes.change_check.needs_check import flooding_doubts
 from multicast_harness._internal.changes.change_check.report import ChangeReport
-from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.switching import Outage
 from .inputs import Rollout
 from .rehearser import ProcedureTrial
 
 
-def visited_states(rollout: Rollout, trial: ProcedureTrial) -> list[SiteState]:
-    """Return NEW and the states during and after each step of a trial."""
+def step_dependencies(rollout: Rollout, trial: ProcedureTrial, end_state: ChangeReport) -> list[Unverified]:
+    """Return the findings for the steps of a trial, except for the lines that ``end_state`` reports."""
     # NEW comes first, so that a finding cites the same copy of a line as the check of the end state.
     states = [rollout.parser.new]
     for result in trial.results[1:]:
@@ -20,12 +19,6 @@ def visited_states(rollout: Rollout, trial: ProcedureTrial) -> list[SiteState]:
         if not slot.is_final_restart:
             states += [phase.state for phase in slot.phases]
             states.append(slot.transition.after)
-    return states
-
-
-def step_dependencies(rollout: Rollout, trial: ProcedureTrial, end_state: ChangeReport) -> list[Unverified]:
-    """Return the findings for the steps of a trial, except for the lines that ``end_state`` reports."""
-    states = visited_states(rollout, trial)
     reported = {(item.file, item.line) for item in (*end_state.unverified, *end_state.accepted)}
     findings = rollout.dependencies.doubts(states)
     findings = [item for item in findings if (item.file, item.line) not in reported]

@@ -40,7 +40,7 @@ from .rehearser import ProcedureTrial, RehearsalOutcome, Rehearser
 from .result import NOT_YET_REHEARSED, MissingLab, Rehearsal
 from .schedule import Slot
 from .start import compare_start
-from .step_dependencies import step_dependencies, visited_states
+from .step_dependencies import step_dependencies
 from .switch_outages import length_assumptions, token_doubts
 
 DEFAULT_WITHIN_S = 1800.0
@@ -364,7 +364,6 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
         reason = f"accepted: {loss.reason}"
         yield AssumptionCode.CHANGE_OUT_OF_SCOPE.assumption(file=request.rollout.source, reason=reason)
     yield from request.rollout.assumptions
-    yield from request.rollout.dependencies.assumed_harmless(visited_states(request.rollout, trial))
     yield from request.rollout.dependencies.crossed_lines(request.rollout.parser.new)
     for reason in _differences_from_site(request.rollout, trial.scenario.slots, why_derived):
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.changes.needs.cablings.open_links import End
 from multicast_harness._internal.changes.needs.crossings import (
     NewCrossing,
@@ -43,10 +43,6 @@ _Crossing = NewCrossing[HostHop] | NewCrossing[PortHop]
 _SwitchVlan = tuple[str, int]
 _NEW_PATH = frozenset({TrafficAspect.PORT, TrafficAspect.VLAN})
 _OF_ONE_HOST = frozenset({TrafficAspect.SENDER, TrafficAspect.ADDRESS})
-_ASSUMED_HARMLESS = (
-    "the line was not understood, and is assumed not to affect the new traffic, "
-    "because it mentions no port, VLAN or forwarding feature"
-)
 _ASPECTS = {
     Selector.ANY: frozenset(TrafficAspect),
     Selector.SENDER: frozenset({TrafficAspect.PORT, TrafficAspect.VLAN, TrafficAspect.SENDER}),
@@ -98,19 +94,6 @@ class LineDependencies:
             findings[file, number] = Unverified(file=file, line=number, reason=reason, needs_input=True)
         return [*findings.values(), *_untested_commands(self._new)]
 
-    def assumed_harmless(self, states: Iterable[SiteState]) -> list[Assumption]:
-        """Return an assumption for each unknown line that only its keywords exempt from ``doubts``."""
-        assumptions: dict[tuple[str, str], Assumption] = {}
-        for state in states if self._lines.has_unselective_line else ():
-            for device, line, crossing in self._exposed_lines(state):
-                if _is_assumed_harmless(line, crossing):
-                    entry = line.assumption
-                    assumption = AssumptionCode.LINE_ASSUMED_HARMLESS.assumption(
-                        file=entry.file, line=entry.line, text=entry.text, reason=_ASSUMED_HARMLESS
-                    )
-                    assumptions.setdefault((device, entry.text), assumption)
-        return list(assumptions.values())
-
     def crossed_lines(self, state: SiteState) -> list[Assumption]:
         """Return the assumptions about all ignored lines that the traffic of a state crosses."""
         if not self._lines:
@@ -130,23 +113,17 @@ class LineDependencies:
         """Yield the device, the line and a clause with the cause for each dependency of a state."""
         if not self._lines:
             return
-        for device, line, crossing in self._exposed_lines(state):
-            if not _is_assumed_harmless(line, crossing):
-                yield device, line, crossing.describe()
-        if lost := _lost_port(self._old, state):
-            for hop in _hops(state, self._trace):
-                for device, line in self._lines_at(state, hop):
-                    if line.is_failover:
-                        yield device, line, f"{lost} loses its link"
-
-    def _exposed_lines(self, state: SiteState) -> Iterator[tuple[str, IgnoredLine, _Crossing]]:
-        """Yield the device, the line and the crossing for each line that may react to new traffic."""
         crossings = self._proven.new_crossings(state)
         all_crossings: list[_Crossing] = [*crossings.cards, *crossings.ports]
         for crossing in all_crossings:
             for device, line in self._lines_at(state, crossing.hop):
                 if _can_react(line, crossing, state):
-                    yield device, line, crossing
+                    yield device, line, crossing.describe()
+        if lost := _lost_port(self._old, state):
+            for hop in _hops(state, self._trace):
+                for device, line in self._lines_at(state, hop):
+                    if line.is_failover:
+                        yield device, line, f"{lost} loses its link"
 
     def _untested_vlans(self, state: SiteState) -> Iterator[tuple[_SwitchVlan, Unverified]]:
         """Yield each VLAN that a switch must carry for the first time, although its file does not create it.
@@ -257,11 +234,6 @@ def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool
         return any(
             _may_act_on(line.ruleset, host, replace(packet, interface=interface)) for packet in packets
         )
-    return _selects_new_aspect(line, crossing)
-
-
-def _selects_new_aspect(line: IgnoredLine, crossing: _Crossing) -> bool:
-    """Return whether a line whose rules are unknown can distinguish the new properties of some traffic."""
     if isinstance(crossing.hop, PortHop):
         if line.selector is Selector.UNTAGGED:
             return crossing.hop.vlan == crossing.hop.port.untagged and not _NEW_PATH.isdisjoint(
@@ -270,14 +242,6 @@ def _selects_new_aspect(line: IgnoredLine, crossing: _Crossing) -> bool:
         if line.scope.is_uniform:  # It applies equally to the ports that already carry such traffic.
             return not _ASPECTS[line.selector].isdisjoint(crossing.switch_aspects - _OF_ONE_HOST)
     return not _ASPECTS[line.selector].isdisjoint(crossing.aspects)
-
-
-def _is_assumed_harmless(line: IgnoredLine, crossing: _Crossing) -> bool:
-    """Return whether the keywords of an unknown, global line suggest that it ignores some new traffic."""
-    if not line.scope.is_unselective or line.assumption.code is not AssumptionCode.LINE_NOT_PARSED:
-        return False
-    # The switch itself, or its handling of a group, may still be untested.
-    return crossing.switch_aspects.isdisjoint({TrafficAspect.PORT, TrafficAspect.GROUP})
 
 
 def _may_select(line: IgnoredLine, packets: Sequence[Packet]) -> bool:

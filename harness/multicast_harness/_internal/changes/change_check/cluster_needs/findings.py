@@ -67,7 +67,6 @@ def revise_with_needs(
     for trace in (traced_routes, subnet_routes):
         dependencies = LineDependencies((needs.old, needs.new), sites, needs.cablings.possible_ports, trace)
         revised += dependencies.doubts([needs.new])
-        revised += [entry for entry in dependencies.assumed_harmless([needs.new]) if entry not in revised]
     revised += flooding_doubts(needs.old, [needs.new], needs.source)
     if options.checks_order:
         old_site, _ = sites

@@ -59,4 +59,3 @@ def _doubts(
             )
     dependencies = LineDependencies((needs.old, state), sites, needs.cablings.possible_ports, traced_routes)
     yield from dependencies.doubts([state])
-    yield from dependencies.assumed_harmless([state])

@@ -12,7 +12,6 @@ from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from .classify import rule_for
 from .line_coverage import Clause, LineCoverage
 from .line_rules import Rule
-from .unknown_statements import is_unselective
 
 _VLAN_INTERFACE = re.compile(r"interface (?:vlan|ve)|interfaces (?:irb|vlan) unit", re.IGNORECASE)
 _VLAN_LIST = re.compile(r"\bvlan(?:-list)? (\d[\d,-]*)$")
@@ -31,14 +30,12 @@ class LineScope:
     A line without ``subjects`` may apply to the whole switch. ``trusted_ports`` are exempt from the line.
     ``is_routed_only`` is true if the line configures the IP interface of a VLAN, which bridged frames bypass.
     ``is_uniform`` is true for an unknown, global statement that cannot name a port, a VLAN or an address.
-    ``is_unselective`` is true for an unknown, global statement that mentions no property of frames at all.
     """
 
     subjects: frozenset[str] = frozenset()
     trusted_ports: frozenset[str] = frozenset()
     is_routed_only: bool = False
     is_uniform: bool = False
-    is_unselective: bool = False
     rule: Rule | None = None
 
 
@@ -46,13 +43,6 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
     """Return the scope of a line. An unknown statement can be confined only by the block that contains it."""
     subjects = frozenset(ledger.subjects(line))
     clauses = ledger.clauses(line)
-    is_unknown = bool(clauses) and not subjects and not any(map(rule_for, clauses))
-    if is_unknown:
-        return LineScope(
-            is_routed_only=len(clauses) == 1 and _VLAN_INTERFACE.match(str(clauses[0])) is not None,
-            is_uniform=len(clauses) == 1 and not _may_name_subject(device, clauses[0]),
-            is_unselective=all(is_unselective(device, clause) for clause in clauses),
-        )
     if len(clauses) != 1:
         # A range or a group repeats one statement for each of its ports.
         rules = {rule_for(clause) for clause in clauses}
@@ -65,6 +55,7 @@ def line_scope(device: Device, ledger: LineCoverage, line: Line) -> LineScope:
         subjects=subjects,
         trusted_ports=arp_trusted_ports(ledger) if _ARP_INSPECTION.match(clause.text) else frozenset(),
         is_routed_only=_VLAN_INTERFACE.match(str(clause)) is not None,
+        is_uniform=not subjects and rule is None and not _may_name_subject(device, clause),
         rule=rule,
     )
 

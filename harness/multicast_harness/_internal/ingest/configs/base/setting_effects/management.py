@@ -72,7 +72,7 @@ MANAGEMENT = (
         r"console|serial|terminal|cli|cli-session|prompt|set prompt|banner|header|set clibanner",
         r"ssh|sshcon|stelnet|sftp|scp|telnet|telnetcon|telnet-server|t?ftp|https?|https-server",
         r"ip (?:ssh|scp|telnet|https?|t?ftp|finger|bootp|rcmd|authorized-managers)|web-management|web",
-        r"rest|restconf|netconf\S*|nxapi|aruba-central|activate|manager|oobm|serviceport",
+        r"rest|restconf|netconf\S*|nxapi|aruba-central|configuration-lockout|activate|manager|oobm|serviceport",
         r"crypto (?:pki|key|certificate|ca|engine compliance)|pki|public-key|rsa|ssl|key(?! chain)",
         r"(?:include|encrypt)-credentials|wsma|parser (?:cache|config|view)|shell processing|setup express",
         r"management (?:api|ssh|console|telnet|security|access-list|access-class|route|cvx|defaults)",
