@@ -148,12 +148,13 @@ def test_drained_bond_member_needs_equivalent_port(check_hosts, bond, other_port
 @pytest.mark.parametrize(
     ("line", "status"),
     [
-        ("frobnicate idle timeout 20", "passed"),
+        ("configuration-lockout central managed", "passed"),
+        ("frobnicate idle timeout 20", "unverified"),
         ("frobnicate 20", "unverified"),
         ("frobnicate tagged", "unverified"),
     ],
 )
-def test_unknown_global_line_matters_if_it_can_select_new_vlan(check_hosts, line, status):
+def test_unknown_global_line_withholds_pass_of_new_vlan(check_hosts, line, status):
     old = edited(cluster() | catalyst(), "sw.cfg", "vtp mode", f"{line}\nvtp mode")
     new = dict(old)
     for number in NODES:
