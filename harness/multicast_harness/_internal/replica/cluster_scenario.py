@@ -206,9 +206,10 @@ class ClusterScenario:
         permanent = self.onset.permanent
         steps = list(states.configure(before=permanent, after=(*permanent, *fix)))
         steps += states.apply(fix, "fixed")
-        for node in () if restarts else self._nodes_leaving_group(fix):
-            if (restart := {"restart_corosync": node}) not in steps:
-                steps.append(restart)
+        if not restarts:
+            for node in self._nodes_leaving_group(fix):
+                if (restart := {"restart_corosync": node}) not in steps:
+                    steps.append(restart)
         if self.onset.injection is not None:
             steps += self.onset.injection.removal
         yield from _at(self.observed_s + 1, steps)

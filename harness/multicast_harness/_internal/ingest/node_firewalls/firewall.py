@@ -93,12 +93,13 @@ class NodeFirewall:
 
         A bridge table counts only if it certainly drops the packet on all of the ``bridge_ports``.
         """
-        for rules in self.bridge_filters if bridge_ports else ():
-            on_ports = [
-                self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
-            ]
-            if all(decision.passes is False for decision in on_ports):
-                return on_ports[0]
+        if bridge_ports:
+            for rules in self.bridge_filters:
+                on_ports = [
+                    self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
+                ]
+                if all(decision.passes is False for decision in on_ports):
+                    return on_ports[0]
         if (direction, packet) not in self._decisions:
             self._decisions[direction, packet] = self._decide(direction, packet)
         return self._decisions[direction, packet]

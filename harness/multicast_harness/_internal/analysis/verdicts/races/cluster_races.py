@@ -17,7 +17,6 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import (
     ClusterLink,
     ClusterLost,
-    ClusterQuorum,
     ToolRecord,
 )
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -186,9 +185,9 @@ class ClusterRaces:
 
     def _device_waits(self) -> Iterator[Period]:
         """Yield the periods between a change of membership and a late count of the new votes."""
-        reports = [event for event in self._events if isinstance(event, ClusterQuorum)]
         for node, rings in zip(self._cluster.hosts, self._rings, strict=True):
-            counts_s = [report.at_s for report in reports if report.host == node]
+            reports = self._history.clusters.quorum_reports(self._cluster.number, node) or ()
+            counts_s = [report.at_s for report in reports]
             counts_s.append(math.inf)
             for (_, before), ((formed_s, ended_s), members) in pairwise(rings):
                 until_s = min(counts_s[bisect_left(counts_s, formed_s)], ended_s)

@@ -56,7 +56,9 @@ def denied_outside_needs(needs: NeedsCheck) -> Iterator[Unverified]:
     ):
         return
     for need in needs.after.catalogue:
-        for connection in need.connections if need.name not in needs.new.setting.ignored else ():
+        if need.name in needs.new.setting.ignored:
+            continue
+        for connection in need.connections:
             sender, server = connection.sender, connection.receiver
             if server in needs.new.running or needs.after.outcome(connection).health is Health.BROKEN:
                 continue
