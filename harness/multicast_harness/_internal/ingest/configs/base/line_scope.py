@@ -12,6 +12,7 @@ from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from .classify import rule_for
 from .line_coverage import Clause, LineCoverage
 from .line_rules import Rule
+from .setting_effects.common import MLAG_DOMAIN
 
 _VLAN_INTERFACE = re.compile(r"interface (?:vlan|ve)|interfaces (?:irb|vlan) unit", re.IGNORECASE)
 _VLAN_LIST = re.compile(r"\bvlan(?:-list)? (\d[\d,-]*)$")
@@ -19,7 +20,12 @@ _VLAN_NAME = re.compile(r"secure-access-port vlan (\S+)")
 _PORT_LIST = re.compile(r",| (?:-|to) |\d-\d")
 _ARP_INSPECTION = re.compile(r"ip arp inspection vlan |arp[- ](?:protect|inspection) vlan ")
 _MIRROR_DESTINATION = re.compile(r"monitor session \d+ destination interface (Ethernet\d+(?:/\d+)+)")
-_VPC_DOMAIN = re.compile(r"vpc domain \d+(?: (?:peer-keepalive|system-mac|system-priority) .*)?")
+_MLAG_DOMAIN = re.compile(
+    rf"{MLAG_DOMAIN}(?: (?:domain-id|role|system-(?:mac|priority)|vlt-mac|unit-id|vsx-sync|local-interface"
+    r"|(?:peer-)?keepalive|peer-(?:address|link|switch|routing)|peer detection|back-?up destination"
+    r"|inter-switch-link|discovery-interface)(?: .*)?)?"
+)
+"""Matches the statements that set up an MLAG pair. They do not concern a port to a single-homed device."""
 _TRUSTED_PORT = re.compile(r"(?:ip )?arp[- ](?:inspection|protect) trust$")
 
 
@@ -74,8 +80,9 @@ def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:
     if match := _VLAN_NAME.search(clause.text):
         named = [number for number, vlan in device.vlans.items() if vlan.name == match[1]]
         return frozenset(map(vlan_subject, named))
-    if _VPC_DOMAIN.fullmatch(str(clause)):
-        return frozenset(device.lags)  # Every vPC is a port channel, and so is the peer link.
+    if _MLAG_DOMAIN.fullmatch(str(clause)):
+        peer_links = [name for name, port in device.ports.items() if port.is_peer_link]
+        return frozenset((*device.lags, *peer_links))
     if _PORT_LIST.search(clause.text):
         return frozenset()  # A range covers ports that it does not name.
     names = set()

@@ -61,6 +61,8 @@ def _vlan(device: Device, node: Node, names: VlanIndex) -> None:
     if not numbers:
         if listed not in ([], ["none"], ["all"]):
             names.doubt(node, "the VLAN ID is invalid")
+        elif node.word == "default" and not node.children:
+            node.is_used = True  # The switch always has this VLAN.
         elif node.lines:
             names.doubts.extend((line, "this VLAN has no VLAN ID") for line in node.lines)
         return

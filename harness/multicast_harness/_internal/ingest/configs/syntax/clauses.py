@@ -9,25 +9,51 @@ from dataclasses import dataclass, field
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage
 
-_ACCESS_LIST_ENTRY = re.compile(r"(?:(?:seq(?:uence)? )?\d+ )?(?:permit|deny|remark)\b")
+_UNINDENTED_BLOCKS = {
+    r"(?:no |undo |default )?(?:\S+ )?access-list": r"(?:(?:seq(?:uence)? )?\d+ )?(?:permit|deny|remark)",
+    r"class-map": r"match",
+    r"policy-map": r"class|assign-queue|mark|set (?:dscp|cos|queue)|police\S*|drop",
+    r"spanning-tree mst configuration": r"instance|name|revision",
+    r"vpc domain": r"peer-keepalive|peer detection|role priority|system-mac|system-priority",
+    r"(?:radius|tacacs)[- ]server": r"name|key(?! chain)|timeout|retransmit|source-ip|usage|priority|primary",
+    r"logging": r"description|level",
+    r"line": r"exec-timeout|(?:no )?autobaud|history|password",
+    r"crypto key pubkey-chain": r"user-key|key-string",
+    r"telemetry": r"enable$",
+    r"ip dhcp pool": r"network \d\S+|address low|default-router|dns-server|domain-name|lease",
+    r"router (?:ospf|rip)": r"(?:no )?enable$|network \d\S+|router-id|passive-interface|redistribute",
+}
+"""The headers of blocks that some platforms print without indentation, and the statements in each block."""
+_BLOCK_HEADER = re.compile("|".join(rf"({header})(?!\S)" for header in _UNINDENTED_BLOCKS))
 _MAX_CONTEXT = 8
 """The maximum number of enclosing blocks that are recorded for a statement."""
 
 
 def record(ledger: LineCoverage, found: Iterable[Statement], negation: str = "no") -> None:
     """Record configuration statements in ``LineCoverage``, each with its enclosing blocks."""
-    access_list: tuple[str, ...] = ()
+    block: tuple[str, ...] = ()
+    members = None
     for statement in found:
         text = _normalised(statement, negation)
-        if not _ACCESS_LIST_ENTRY.match(text):
-            access_list = ()
-        pending = [(statement, access_list)]  # without indentation, entries are siblings of their list
+        if members is None or not members.match(text):
+            block, members = (), None
+        pending = [(statement, block)]  # without indentation, a statement is a sibling of its header
         while pending:
             current, context = pending.pop()
             own = _normalised(current, negation)
             ledger.record(current.line, own, context)
             pending.extend((child, (*context[:_MAX_CONTEXT], own)) for child in current.children)
-        access_list = (text,) if "access-list" in statement.words[:2] else access_list
+        if not block and (members := _block_members(text)):
+            block = (text,)
+
+
+def _block_members(text: str) -> re.Pattern[str] | None:
+    """Return a pattern for the unindented statements of a block, or None if a line opens no such block."""
+    header = _BLOCK_HEADER.match(text)
+    if header is None or header.lastindex is None:
+        return None
+    members = list(_UNINDENTED_BLOCKS.values())[header.lastindex - 1]
+    return re.compile(rf"(?:{members})(?!\S)")
 
 
 def _normalised(statement: Statement, negation: str) -> str:

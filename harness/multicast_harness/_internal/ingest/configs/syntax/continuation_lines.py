@@ -13,7 +13,9 @@ from ..base.line_coverage import LineCoverage
 
 _ENCODED = r"(?=[A-Za-z+/]*\d)[A-Za-z0-9+/]{40,}"
 _ENDS_ENCODED = re.compile(rf"(?:^|[ \"]){_ENCODED}$")
-_KEY_LINE = re.compile(rf'{_ENCODED}=*"?(?: \S+)?|-+ ?(?:BEGIN|END) [A-Z0-9 ]+-+')
+_KEY_MARKER = re.compile(r"-+ ?(BEGIN|END) [A-Z0-9 ]+-+")
+_KEY_BODY = re.compile(r"[\w+/=]*|[\w-]+: .*")
+_KEY_LINE = re.compile(rf'{_ENCODED}=*"?(?: \S+)?|{_KEY_MARKER.pattern}')
 _KEY_END = re.compile(
     r'[A-Za-z0-9+/]*(?:={1,2}"?(?: \S+)?| ?\S*@\S+)|(?=.*[A-Z])(?=.*[a-z\d])[A-Za-z0-9+/]+"?'
 )
@@ -22,14 +24,41 @@ _KEY_END = re.compile(
 
 def skip_wrapped_keys(ledger: LineCoverage) -> None:
     """Mark the unused lines that contain only a part of a key or certificate as having no influence."""
+    enclosed = set(_enclosed_key_lines(ledger.lines))
     is_in_key = False
     for line in ledger.lines:
         text = line.text.strip()
-        is_key = _KEY_LINE.fullmatch(text) or (is_in_key and _KEY_END.fullmatch(text))
+        is_key = line in enclosed or _KEY_LINE.fullmatch(text) or (is_in_key and _KEY_END.fullmatch(text))
         is_in_key = _ENDS_ENCODED.search(text) is not None
         if is_key and not ledger.is_decided(line):
             ledger.clear_clauses(line)
             ledger.mark_irrelevant(line)
+
+
+def _enclosed_key_lines(lines: Sequence[Line]) -> Iterator[Line]:
+    """Yield the lines between the BEGIN and END markers of each complete key.
+
+    Cisco small business switches end the import of a key with a full stop, which is included.
+    """
+    body: list[Line] | None = None
+    follows_key = False
+    for line in lines:
+        text = line.text.strip()
+        if not text:
+            continue
+        marker = _KEY_MARKER.fullmatch(text)
+        if follows_key and text == ".":
+            yield line
+        follows_key = marker is not None and marker[1] == "END"
+        if follows_key:
+            yield from body or ()
+            body = None
+        elif marker is not None:
+            body = []
+        elif body is not None and _KEY_BODY.fullmatch(text):
+            body.append(line)
+        else:
+            body = None
 
 
 def join_continuations(ledger: LineCoverage, lines: Sequence[Line]) -> Iterator[Line]:

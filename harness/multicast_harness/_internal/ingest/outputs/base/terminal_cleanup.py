@@ -62,6 +62,9 @@ _FENCE_BEFORE = re.compile(r"^[ \t]*`{3,}(?:(?:text|log|console|shell|bash|sh) )
 _FENCE_WITHIN = re.compile(r"(?<=[^\s`])`{3,} ?| ?(?<!`)`{3,}(?![\s`])")
 """A code fence that is attached to other text or ends the line. Backticks between spaces are kept."""
 _CODE_SPAN = re.compile(r"^[ \t]*`([^`]+)`$")
+_END_OF_TEXT = "\x03"
+_BANNER_START = re.compile(rf"banner [\w-]{{1,20}} {_END_OF_TEXT}")
+"""In a saved Cisco configuration, this control character delimits a banner. The switch displays it as ^C."""
 _QUOTED = re.compile(r"^(?: {0,3}>(?![=-]) ?)+")
 _SPECIAL_CHARACTER = re.compile(r"[^\t -~]|\^\[\[")
 _MARKED = re.compile(r"^[ \t]*(?:[-`~\[{<(>]|lines \d)|[`\]}>]$|```", re.IGNORECASE)
@@ -72,6 +75,8 @@ def displayed_lines(text: str) -> list[str]:
 
     A carriage return within a line starts a new line, unless a pager uses it to overwrite its prompt.
     """
+    if _END_OF_TEXT in text and _BANNER_START.search(text):
+        text = text.replace(_END_OF_TEXT, "^C")
     return _strip_quote_markers([_clean_line(as_log_line(row)) for row in _rows(text)])
 
 

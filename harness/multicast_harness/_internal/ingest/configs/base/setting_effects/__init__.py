@@ -8,7 +8,7 @@ complete ``set`` paths, and RouterOS properties as ``/menu property=value``, fol
 identity of their item.
 """
 
-from . import exceptions, failures, filters, links, management, routing, services
+from . import agents, exceptions, failures, filters, hardware, links, management, routing, services
 
 RULES = (
     exceptions.DESCRIPTIONS,
@@ -20,4 +20,6 @@ RULES = (
     *links.SPANNING_TREE_SETTINGS,
     *links.LINK_SETTINGS,
     *services.SERVICES,
+    *hardware.HARDWARE,
+    *agents.AGENTS,
 )

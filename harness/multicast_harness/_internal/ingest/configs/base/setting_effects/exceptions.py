@@ -21,6 +21,7 @@ _FIREWALL = "the rules of the router's firewall are not modelled"
 DESCRIPTIONS = irrelevant(
     "description",
     r"description|remark|comment|/\S+(?: [^\s=]+)* comment",
+    r"port description",
     rf"(?:{JUNOS_PORT}|{JUNOS_UNIT}|(?:vlans|routing-instances) \S+) description",
 )
 
@@ -57,7 +58,25 @@ EXCEPTIONS = (
         Effect.INTERRUPTS,
         "scripts can change any setting",
         r"event manager|event-options|event-handler|kron|schedule|scheduler (?:job|schedule)|system scripts",
+        r"job|nae-(?:script|agent)",
         r"/system (?:script|scheduler)|/tool traffic-monitor|/\S+(?: [^\s=]+)* (?:[\w-]*script|on-[\w-]+)=.*",
+    ),
+    setting(
+        Effect.ENABLES,
+        "this statement exempts a port from inspection",
+        r"arp[- ](?:protect|detection|inspection) trust",
+        r"\S+-options secure-access-port interface \S+ dhcp-trusted",
+    ),
+    setting(
+        Effect.INTERRUPTS,
+        "DHCP settings are not modelled",
+        r"\S+-options secure-access-port (?:vlan|interface) \S+ (?:(?:no-)?examine-dhcp|no-dhcp-trusted)",
+    ),
+    setting(
+        Effect.INTERRUPTS,
+        "Auto Smartport is not modelled",
+        # A port of the type "unknown" runs no macro. The mode "controlled" is the default.
+        r"macro auto (?:disabled|controlled|processing type \S+ disabled|smartport dynamic_type unknown)",
     ),
     unmodelled(Effect.INTERRUPTS, "a default for all ports", r"switchport default|interface defaults"),
     setting(
@@ -65,6 +84,8 @@ EXCEPTIONS = (
         "the source of a mirror session keeps forwarding",
         r"monitor session \d+$|monitor session \S+ (?:source|filter)|\S+-options analyzer \S+ input",
         r"mirroring-group \d+ (?:local|mirroring-port)",
+        r"mirror session \d+(?:$| source| enable| comment| destination (?:tunnel|cpu))",
+        r"monitor$|monitor all|mon(?:itor)? ethe(?:rnet)? \S+ (?:both|input|output)",
     ),
     setting(
         Effect.TUNES,

@@ -30,6 +30,7 @@ FAILURE_SETTINGS = (
         rf"carrier-delay (?:(?:up|down) )?(?:{_OVER_2}|msec {_OVER_500})|dampening",
         rf"(?:link[ -]debounce|{JUNOS_PORT} hold-time) (?:\S+ )*{_OVER_500}",
         rf"/interface bonding (?:mii-interval|up-delay|down-delay)={_ROUTEROS_DELAY}",
+        r"link-delay (?!0$)\S+",
     ),
     failover(
         Effect.INTERRUPTS,

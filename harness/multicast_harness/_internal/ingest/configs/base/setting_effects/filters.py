@@ -55,6 +55,9 @@ FILTERS = (
         r"switchport (?:protected(?:-port)?|isolated?|private-vlan|block multicast)|private-vlan|pvlan",
         r"port-isolate|protected-port|filter source-port|portfilter|isolate-list",
     ),
+    unmodelled(Effect.INTERRUPTS, "Auto Smartport", r"macro auto", selector=Selector.SENDER),
+    unmodelled(Effect.INTERRUPTS, "a stack port", r"irf-port \S+ port group", selector=Selector.SENDER),
+    unmodelled(Effect.INTERRUPTS, "a port of a virtual network", r"virtual-network \S+ member-interface"),
     unmodelled(Effect.RESTRICTS, "disabling layer 2 switching", r"route-only"),
     setting(
         Effect.RESTRICTS,
@@ -92,6 +95,7 @@ FILTERS = (
         "IGMP filtering",
         r"ip igmp (?:snooping )?(?:filter|access-group|max-groups?|limit|report-policy)",
         r"igmp-snooping (?:group-policy|group-limit|source-deny|router-port-deny)",
+        r"protocols (?:igmp|mld) interface \S+ group-(?:policy|limit)",
         topic=_CONTROL,
         selector=Selector.MULTICAST,
     ),
@@ -113,6 +117,7 @@ FILTERS = (
         Effect.RESTRICTS,
         "rate limiting",
         r"storm-control|storm-constrain|\S+-options storm-control\S*",
+        r"broadcast-limit",  # Some ProCurve models also count multicast.
         rf"{JUNOS_UNIT} family \S+ storm-control",
         selector=Selector.MULTICAST,
     ),
@@ -152,6 +157,7 @@ FILTERS = (
         "VXLAN",
         rf"{VTEP}|vxlan|evpn|overlay-gateway|{JUNOS_ANY}(?:vxlan|evpn)",
         r"switch-options (?:vtep-source-interface|route-distinguisher|vrf-\S+)",
+        r"nve|virtual-network \d+|\S+-options vxlan-(?:port|routing)",
         topic=AssumptionTopic.VXLAN,
         selector=Selector.MULTICAST,
     ),

@@ -60,6 +60,7 @@ SPANNING_TREE_SETTINGS = (
         Effect.INTERRUPTS,
         _SPANNING_TREE,
         r"spanning-tree|stp|mstp|rstp|global-stp|protocol spanning-tree|/interface bridge msti",
+        r"fast port-span|bpdu enable",
         r"protocols (?:stp|rstp|mstp|vstp|layer2-control)|/interface bridge (?:protocol-mode|region-\S+)",
     ),
 )
@@ -80,6 +81,8 @@ LINK_SETTINGS = (
         r"flow-?control|priority-flow-control|link-debounce|link debounce|carrier-delay|keepalive|eee|delay",
         r"green-mode|energy-efficient-ethernet|hold-queue|mdix auto|speed auto$|duplex auto$",
         r"errdisable recovery",
+        r"green-ethernet|back-pressure|symmetrical-flow-control|link-delay 0$|trunk-load-balance",
+        r"hash-algorithm|load-balancing|link-aggregation port-priority",
         r"transceiver (?:qsfp default-mode 4x10G|type all|monitor\S*)|switchport trunk encapsulation dot1q",
         r"lacp (?:rate|timer|timeout|period|(?:port|system)-priority)|hashing-mode|hash|load-balance",
         r"port-channel (?:load-\S+|linktrap|resilient-hashing|hash\S*)|lag (?:load-balance|resilient\S+)",
@@ -94,6 +97,7 @@ LINK_SETTINGS = (
         _LINK,
         r"(?:allow|service)[ -]unsupported-transceiver|lacp fallback|port-channel lacp fallback",
         r"chassis aggregated-devices|voice vlan|switchport voice|\S+-options voip|switchport phone",
+        r"voice-vlan|surveillance-vlan",
     ),
     setting(
         Effect.RESTRICTS,
@@ -101,6 +105,7 @@ LINK_SETTINGS = (
         r"udld|dldp|uld|errdisable|error-down|error-disable|(?:lacp|port-channel) (?:min-links|max-bundle)",
         rf"{JUNOS_OPTIONS} minimum-links|/interface bonding min-links",
         r"autostate",
+        r"link-keepalive|fefd(?:-global)?|link-error-disable|mac address-table loop-detect",
     ),
     INGRESS_FILTERING,
     setting(Effect.STOPS_NEGOTIATION, _LINK, r"switchport nonegotiate"),
@@ -111,6 +116,10 @@ LINK_SETTINGS = (
         r"speed|duplex|speed-duplex|(?:auto-)?negotiat(?:e|ion)|mdix|mdi|mdix-mode|media-type|medium|fec|phy",
         r"link|error-correction|gig-default|transceiver|combo|(?:interface )?breakout|lacp|chassis",
         r"port-channel (?:lacp|system)|lag system|primary-port|deploy",
+        r"port (?:fec|media|negotiation|auto-power-down|up-mode|lacptimeout)|savepower port-low-pwr",
+        r"device transceiver|transceiver-type-check|intf-type|wavelength|error-control|downshift-enable",
+        r"link-flap prevention|link-fault-signal|shutdown-interval|dfe-tuning-delay|lnp disable",
+        rf"{JUNOS_OPTIONS} (?:ieee-802-3az-eee|mdi-mode|local-bias)|{JUNOS_PORT} (?:optics-options|enable$)",
         r"switchport (?:trunk encapsulation|autostate)|mac-address \S+$|port-type",
         rf"mac security|macsec|mka|{JUNOS_PORT} (?:speed|link-mode)",
         rf"{JUNOS_OPTIONS} (?:(?:no-)?auto-negotiation|fec|link-\S+|speed)",
@@ -126,6 +135,7 @@ LINK_SETTINGS = (
         Effect.ENABLES,
         "power over Ethernet is not modelled",
         r"power inline|poe|power-over-ethernet|inline power|/interface ethernet (?:poe )?poe-\S+",
+        r"legacy-inline-power",
     ),
     setting(
         Effect.INTERRUPTS, "power over Ethernet is not modelled", r"poe-(?:lldp-detect|allocate-by|value)"

@@ -13,6 +13,7 @@ MANAGEMENT_BLOCK = re.compile(
     r"|archive|log config|logging (?:filter|policy|tls-profile)|call-?home|event-monitor|wsma |ip flow-top"
     r"|flow |telemetry|sflow$|daemon |queue-monitor|monitor |protocol lldp|snmp-server (?:group|context)"
     r"|reload-type|support-assist|mail-server|snmp mib "
+    r"|snmp-server community |(?:ecc|dsa) peer-public-key|logging (?:host )?[\d.]+$"
     r"|(?:s?ntp|clock|lldp|snmp)$",
     re.IGNORECASE,
 )

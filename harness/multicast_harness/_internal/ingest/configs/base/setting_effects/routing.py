@@ -41,6 +41,8 @@ ROUTING = (
         r"ip(?:v6)? ospf cost|isis metric|ip address virtual source-nat",
         r"ip(?:v6)? (?:cef|classless|redirects|unreachables|source-route|subnet-zero|m?route-cache)",
         r"ip (?:load-sharing|forward-protocol nd)|ip(?:v6)? route vrf (?:mgmt|management)(?:-vrf|-intf)?",
+        r"ip (?:ttl-expires|port-unreachable|mask-reply|fast-forwarding|adjacency notify)",
+        rf"{JUNOS_UNIT} (?:bandwidth|family \S+ no-redirects)",
     ),
     routing(
         Effect.ENABLES,
@@ -74,6 +76,9 @@ ROUTING = (
         r"router (?:ospf\S*|bgp|rip|eigrp|isis|general)|ospf\S*|bgp|isis|rip|mpls|track|peer-filter",
         r"ip(?:v6)? (?:mfib|(?:prefix|(?:ext|large-)?community)-list|verify unicast|bgp-community)",
         r"(?:ip(?:v6)? )?router-id",
+        r"ip (?:forward|default-network|irdp|ttl|netdirbcast|virtual-reassembly|add-host-route-first)",
+        r"ipv6 (?:forward|hop-limit)|(?:local-)?proxy-arp|ip arp proxy|default-gateway|ecmp-group|nqa",
+        rf"key-chain|ike proposal|{JUNOS_UNIT} (?:proxy-arp|family \S+ targeted-broadcast)",
         rf"{JUNOS_VRF}routing-options(?! multicast)|{JUNOS_UNIT} family (?:iso|mpls|\S+ rpf-check)",
         rf"{JUNOS_VRF}protocols (?:ospf3?|bgp|isis|rip\S*|ldp|mpls|rsvp|bfd|router-advertisement)",
         r"security (?:policies|address-book|ike|ipsec|screen|alg|flow|log)|applications",
