@@ -5,8 +5,13 @@ The results are subjects, which are the names under which ``LineCoverage`` recor
 
 from __future__ import annotations
 
+from itertools import product
+
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
+from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.names import is_management_port
+from multicast_harness._internal.site.port_index import untagged_vlan
 from ..inventory import monitors_mlag_peer
 from .change import SwitchChange
 from .fabric import is_enabled
@@ -37,7 +42,42 @@ def _is_shut_down_or_deleted(switch: SwitchChange, name: str) -> bool:
 def idle_subjects(switch: SwitchChange) -> set[str]:
     """Return the interfaces and VLANs that carry no checked traffic before the change, and deleted VLANs."""
     vlan_subjects = {vlan_subject(vlan) for vlan in _idle_vlans(switch)}
-    return _idle_interfaces(switch) | vlan_subjects
+    return _idle_interfaces(switch) | _reassigned_ports(switch) | vlan_subjects
+
+
+def _reassigned_ports(switch: SwitchChange) -> set[str]:
+    """Return the access ports that get another VLAN, a new description and the settings of a node's port.
+
+    The previous device of such a port is reported as cut off, so it no longer depends on the old settings.
+    """
+    inventory = switch.inventory
+    if inventory.has_unplaced_nodes:
+        return set()
+    node_ports = {port for owner, port in inventory.node_ports | inventory.card_ports if owner == switch.name}
+    reassigned = set()
+    for name, old in switch.old_ports.items():
+        new = switch.new_ports.get(name, old)
+        if old.mode != "access" or name in node_ports or (switch.name, name) in inventory.link_ports:
+            continue
+        if new.description == old.description or untagged_vlan(switch.new_lag_or_port(new)) == old.vlan:
+            continue
+        reassigned.add(name)
+    if not reassigned:
+        return reassigned
+    before, after = _unstored_settings(switch.pair.old.ledger), _unstored_settings(switch.pair.new.ledger)
+    tested = [before.get(name) for name in node_ports]
+    return {name for name in reassigned if after.get(name) in tested}
+
+
+def _unstored_settings(ledger: LineCoverage) -> dict[str, set[str]]:
+    """Return the statements of each interface that may affect traffic, but that the device model lacks."""
+    settings: dict[str, set[str]] = {}
+    for line in ledger.lines:
+        if ledger.impact(line) is Impact.NONE and ledger.fate(line) is not LineStatus.USED:
+            continue
+        for subject, clause in product(ledger.subjects(line), ledger.unstored(line)):
+            settings.setdefault(subject, set()).add(clause.text)
+    return settings
 
 
 def _idle_interfaces(switch: SwitchChange) -> set[str]:

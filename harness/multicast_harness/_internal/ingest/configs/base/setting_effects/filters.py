@@ -91,6 +91,12 @@ FILTERS = (
     unmodelled(Effect.ENABLES, "traffic filtering", rf"{_ACL_ENTRY}permit", topic=_CONTROL),
     ACCESS_MAP,
     unmodelled(
+        Effect.INTERRUPTS,
+        "this multicast routing setting",
+        r"router pim(?! sparse-mode)|mls ip multicast",
+        selector=Selector.MULTICAST,
+    ),
+    unmodelled(
         Effect.RESTRICTS,
         "IGMP filtering",
         r"ip igmp (?:snooping )?(?:filter|access-group|max-groups?|limit|report-policy)",
