@@ -45,6 +45,7 @@ _NEW_PATH = frozenset({TrafficAspect.PORT, TrafficAspect.VLAN})
 _OF_ONE_HOST = frozenset({TrafficAspect.SENDER, TrafficAspect.ADDRESS})
 _ASPECTS = {
     Selector.ANY: frozenset(TrafficAspect),
+    Selector.IPV6: frozenset(TrafficAspect),
     Selector.SENDER: frozenset({TrafficAspect.PORT, TrafficAspect.VLAN, TrafficAspect.SENDER}),
     Selector.FRAME: frozenset({TrafficAspect.PORT, TrafficAspect.VLAN, TrafficAspect.SIZE}),
     Selector.UNTAGGED: _NEW_PATH,
@@ -245,7 +246,9 @@ def _can_react(line: IgnoredLine, crossing: _Crossing, state: SiteState) -> bool
 
 
 def _may_select(line: IgnoredLine, packets: Sequence[Packet]) -> bool:
-    """Return False for a routing rule whose source prefix contains no address of some packets."""
+    """Return False if the IP version of a filter or the prefix of a routing rule excludes some packets."""
+    if line.selector is Selector.IPV6:
+        return any(packet.source.version == 6 for packet in packets)
     # The reverse-path filter and the replies look up a route from the destination of a packet.
     addresses = {end for packet in packets for end in (packet.source, packet.destination)}
     return not line.sources or any(address in network for address in addresses for network in line.sources)

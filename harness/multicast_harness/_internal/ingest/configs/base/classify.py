@@ -59,7 +59,7 @@ _SEVERITY = list(Impact)
 _APPLIES_POLICY = re.compile(r"service-policy (?:\S+ )*(\S+)$")
 _ONLY_MARKS = re.compile(
     r"(?:policy-map|class|set|trust|bandwidth|queue-(?:buffers|limit)|random-detect|dbl)(?: |$)"
-    r"|(?:assign-queue|mark|pfc-cos) |pause$"
+    r"|(?:assign-queue|mark|pfc-cos|pause)(?: |$)"
     r"|priority(?: level \d+)?$|police .* exceed-action policed-dscp-transmit$"
 )
 """Matches the statements of a policy that mark or queue packets. They drop none on an uncongested link."""

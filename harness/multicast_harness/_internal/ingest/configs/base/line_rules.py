@@ -66,6 +66,8 @@ class Selector(Enum):
     """Only the port, the VLAN and the size of a frame count."""
     UNTAGGED = auto()
     """Only untagged frames are affected."""
+    IPV6 = auto()
+    """Only IPv6 packets are affected."""
     MULTICAST = auto()
     """The statement cannot drop unicast traffic on a path that the model traces."""
 

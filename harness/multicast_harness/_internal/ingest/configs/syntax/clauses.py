@@ -21,6 +21,7 @@ _UNINDENTED_BLOCKS = {
     r"crypto key pubkey-chain": r"user-key|key-string",
     r"telemetry": r"enable$",
     r"ip dhcp pool": r"network \d\S+|address low|default-router|dns-server|domain-name|lease",
+    r"router bgp": r"bgp|network \d\S+|neighbor|maximum-paths|redistribute|address-family",
     r"router (?:ospf|rip)": r"(?:no )?enable$|network \d\S+|router-id|passive-interface|redistribute",
 }
 """The headers of blocks that some platforms print without indentation, and the statements in each block."""

@@ -82,7 +82,15 @@ FILTERS = (
     unmodelled(
         Effect.RESTRICTS,
         "traffic filtering",
-        r"(?:ip |ipv6 |mac )?(?:port )?(?:access-group|traffic-filter)|packet-filter|apply access-list",
+        r"ipv6 (?:port )?(?:access-group|traffic-filter)|(?:packet-filter|apply access-list) ipv6",
+        rf"{JUNOS_UNIT} family inet6 filter",
+        topic=_CONTROL,
+        selector=Selector.IPV6,
+    ),
+    unmodelled(
+        Effect.RESTRICTS,
+        "traffic filtering",
+        r"(?:ip |mac )?(?:port )?(?:access-group|traffic-filter)|packet-filter|apply access-list",
         r"vlan filter|service-acl|filter multicast|ip multicast boundary",
         r"mac[- ]address[- ]table static .* drop|mac-address blackhole|lockout-mac",
         rf"(?:{JUNOS_UNIT} family \S+|vlans \S+(?: forwarding-options)?) filter|{_ACL_ENTRY}deny",

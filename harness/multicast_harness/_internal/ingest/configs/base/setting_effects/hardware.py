@@ -23,7 +23,7 @@ HARDWARE = (
         "buffers and forwarding modes are not modelled",
         r"buffer(?:-boost|-profile|-sharing-full| apply)|fabric buffer-reserve|qd-(?:descriptor|buffer)",
         r"burst-mode|deep-buffer-mode|store-and-forward|(?:forwarding-options )?cut-through",
-        r"system-working-mode|switch-mode|switch-operating-mode Full-Switch|tcp-push-preserve",
+        r"system-working-mode|switch(?:ing)?-mode|switch-operating-mode Full-Switch|tcp-push-preserve",
         r"protocols (?:l2-learning global-mode switching|lacp ppm)",
     ),
     setting(

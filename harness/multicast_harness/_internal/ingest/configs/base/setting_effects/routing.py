@@ -78,6 +78,7 @@ ROUTING = (
         r"(?:ip(?:v6)? )?router-id",
         r"ip (?:forward|default-network|irdp|ttl|netdirbcast|virtual-reassembly|add-host-route-first)",
         r"ipv6 (?:forward|hop-limit)|(?:local-)?proxy-arp|ip arp proxy|default-gateway|ecmp-group|nqa",
+        r"ip (?:distribute-list|passive-interface)|ip source \S+ icmp-errors",
         rf"key-chain|ike proposal|{JUNOS_UNIT} (?:proxy-arp|family \S+ targeted-broadcast)",
         rf"{JUNOS_VRF}routing-options(?! multicast)|{JUNOS_UNIT} family (?:iso|mpls|\S+ rpf-check)",
         rf"{JUNOS_VRF}protocols (?:ospf3?|bgp|isis|rip\S*|ldp|mpls|rsvp|bfd|router-advertisement)",

@@ -31,7 +31,7 @@ SERVICES = (
         r"router pim sparse-mode",
         r"ip pim (?:rp-\S+|ssm|bsr-\S+|dr-priority|(?:join-prune|query|hello)-\S+)|protocols pim rp",
         r"ip igmp (?:last-member-\S+|startup-\S+|tcn query)",
-        r"ip pim (?:anycast-rp|log-neighbor-changes|pre-build-spt)|(?:ip|protocols) msdp",
+        r"ip pim (?:anycast-rp|autorp|log-neighbor-changes|pre-build-spt)|(?:ip|protocols) msdp",
     ),
     setting(
         Effect.ENABLES,
