@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ..changes.planned.origin import apply_to_origin, has_unknown_switch
+from ..changes.planned.origin import apply_to_origin, has_unknown_switch, may_run_old_corosync
 from ..engine.batch.coordinator import Batch
 from ..search.audit import run
 from ..search.audit.model import AuditResult
@@ -40,6 +40,7 @@ def audit(
         batch=executor,
         on_progress=on_progress,
         has_unknown_switch=has_unknown_switch,
+        may_run_old_corosync=may_run_old_corosync,
     )
     changes = apply_to_origin(
         [finding.remedy.change for finding in result.findings], variant, options.fencing

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Interface
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -28,6 +29,32 @@ class GuestDevice(NamedTuple):
     name: str
     options: Mapping[str, str]
     """The options other than the bridge and the tag, including the addresses for cloud-init."""
+
+    @property
+    def address(self) -> IPv4Interface | None:
+        """The static IPv4 address, if the file specifies one."""
+        try:
+            return IPv4Interface(self.options.get("ip", ""))
+        except ValueError:
+            return None
+
+    @property
+    def mtu(self) -> int | None:
+        """The MTU, if the file specifies one. For a virtual machine, 1 selects the MTU of the bridge."""
+        text = self.options.get("mtu", "")
+        return int(text) if re.fullmatch(r"\d{1,5}", text) else None
+
+    @property
+    def trunks(self) -> tuple[int, ...]:
+        """The VLANs that the guest tags itself, if the file lists them singly."""
+        text = self.options.get("trunks", "")
+        return tuple(map(int, text.split(";"))) if re.fullmatch(r"\d{1,4}(?:;\d{1,4})*", text) else ()
+
+    @property
+    def rate_mb_s(self) -> float:
+        """The rate limit in megabytes per second, or 0 if there is no valid limit."""
+        text = self.options.get("rate", "")
+        return float(text) if re.fullmatch(r"\d+(?:\.\d+)?", text) else 0.0
 
     @property
     def mac_address(self) -> str:

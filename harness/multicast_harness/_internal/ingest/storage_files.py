@@ -9,20 +9,38 @@ from contextlib import suppress
 from ipaddress import IPv4Network, IPv6Network, ip_network
 from typing import NamedTuple
 
+from ..site.ceph import DAEMON_PORTS, MONITOR_PORTS
 from .address_references import setting_files
 from .bundles import Inputs, Member
 from .service_inputs import read_text
 
 _PORTS = {"nfs": 2049, "nfs4": 2049, "cifs": 445, "iscsi": 3260, "pbs": 8007}
 _SECTION = re.compile(r"^(?P<kind>\w+): (?P<name>.*)(?P<body>(?:\n[ \t#].*)*)", re.MULTILINE)
-_OPTION = re.compile(r"^[ \t]+(\S+)[ \t]*(\S*)", re.MULTILINE)
+_OPTION = re.compile(r"^[ \t]+(\S+)[ \t]*(.*?)[ \t]*$", re.MULTILINE)
 _MOUNT = re.compile(
     r"\s*(?://)?(?P<server>[\w.-]+|\[[\w:]+\]):?(?P<path>/\S*)\s+(?P<name>\S+)\s+(?P<kind>\S+)"
+    r"\s*(?P<options>\S*)"
 )
 _WITH_PORT = re.compile(r"(\[.*\]|[^:]*):(\d{1,5})")
 _UNRELATED_OPTIONS = frozenset({"content", "prune-backups", "maxfiles", "max-protected-backups"})
 _LOCAL_KINDS = frozenset({"dir", "lvmthin", "zfspool", "btrfs"})
 NFS_PORT = _PORTS["nfs"]
+RPCBIND_PORT = 111
+_MOUNTD_PORTS = (20048, 635, 892, 32767, 45000)
+"""The usual fixed ports of mountd, and a sample of its random ports."""
+_FURTHER_PORTS = {
+    "rbd": (MONITOR_PORTS[1:], DAEMON_PORTS[:1]),
+    "cephfs": (MONITOR_PORTS[1:], DAEMON_PORTS[:1]),
+    "glusterfs": ((49152,),),
+    "zfs": ((22,),),
+}
+_PROXMOX_PORTS = _PORTS | {
+    "rbd": MONITOR_PORTS[0],
+    "cephfs": MONITOR_PORTS[0],
+    "glusterfs": 24007,
+    "zfs": 3260,
+    "iscsidirect": 3260,
+}
 
 
 class StorageServer(NamedTuple):
@@ -37,6 +55,8 @@ class StorageServer(NamedTuple):
     """The ID of the storage, or its mount point."""
     path: str
     """The exported directory, if there is one."""
+    further_ports: tuple[tuple[int, ...], ...] = ()
+    """The possible TCP ports of each further service that the storage needs."""
 
 
 class Export(NamedTuple):
@@ -62,21 +82,38 @@ def _proxmox_servers(member: Member) -> Iterator[StorageServer]:
     text = read_text(member)
     for section in _SECTION.finditer(text):
         options = dict(_OPTION.findall(section["body"]))
-        if section["kind"] not in _PORTS or options.get("disable", "0") != "0":
+        kind = section["kind"]
+        if kind not in _PROXMOX_PORTS or options.get("disable", "0") != "0":
             continue
-        host, port = options.get("server", options.get("portal", "")), ""
-        if endpoint := _WITH_PORT.fullmatch(host):
-            host, port = endpoint.groups()
-        with suppress(ValueError):  # an invalid port
-            yield StorageServer(
-                host=host.strip("[]").lower(),
-                port=int(port or options.get("port") or _PORTS[section["kind"]]),
-                nodes=tuple(filter(None, options.get("nodes", "").split(","))),
-                file=member.name,
-                line=text.count("\n", 0, section.start()) + 1,
-                name=section["name"],
-                path=options.get("export", ""),
-            )
+        hosts = options.get("server") or options.get("portal") or options.get("monhost", "")
+        if not hosts and kind not in _PORTS:
+            continue  # The nodes themselves run Ceph.
+        for written in re.split(r"[\s,;]+", hosts.partition("#")[0].strip()):
+            endpoint = _WITH_PORT.fullmatch(written)
+            host, port = endpoint.groups() if endpoint else (written, "")
+            with suppress(ValueError):  # an invalid port
+                server = StorageServer(
+                    host=host.strip("[]").lower(),
+                    port=int(port or options.get("port") or _PROXMOX_PORTS[kind]),
+                    nodes=tuple(filter(None, options.get("nodes", "").split(","))),
+                    file=member.name,
+                    line=text.count("\n", 0, section.start()) + 1,
+                    name=section["name"],
+                    path=options.get("export", ""),
+                    further_ports=_FURTHER_PORTS.get(kind, ()),
+                )
+                # Proxmox VE probes a server with showmount, unless the options select version 4.
+                yield _with_mount_options(server, options.get("options", ""), default_version="3")
+
+
+def _with_mount_options(server: StorageServer, text: str, default_version: str) -> StorageServer:
+    """Apply the options that select the ports and the version of NFS."""
+    options = dict(re.findall(r"(\w+)=(\d{1,5})", text))
+    version = options.get("nfsvers") or options.get("vers") or default_version
+    if server.port == NFS_PORT and version != "4":
+        mountd = int(options.get("mountport", 0))
+        server = server._replace(further_ports=((RPCBIND_PORT,), (mountd,) if mountd else _MOUNTD_PORTS))
+    return server._replace(port=int(options.get("port", 0)) or server.port)
 
 
 def _mounted_servers(member: Member) -> Iterator[StorageServer]:
@@ -85,7 +122,8 @@ def _mounted_servers(member: Member) -> Iterator[StorageServer]:
         mount = _MOUNT.match(line)
         if mount and mount["kind"] in _PORTS:
             host, port = mount["server"].strip("[]").lower(), _PORTS[mount["kind"]]
-            yield StorageServer(host, port, nodes, member.name, number, mount["name"], mount["path"])
+            server = StorageServer(host, port, nodes, member.name, number, mount["name"], mount["path"])
+            yield _with_mount_options(server, mount["options"], default_version="4")
 
 
 def changes_only_servers(old: Member | None, new: Member) -> bool:

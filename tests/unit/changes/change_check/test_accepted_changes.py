@@ -4,7 +4,7 @@ import pytest
 
 pytestmark = pytest.mark.slow
 NODES = (1, 2, 3)
-STORAGE = {"pve1/etc/pve/storage.cfg": "nfs: nas\n\texport /tank\n\tserver 10.0.40.5\n"}
+STORAGE = {"pve1/etc/pve/storage.cfg": "nfs: nas\n\texport /tank\n\tserver 10.0.40.5\n\toptions vers=4.2\n"}
 FLOW = ["tcp:10.0.40.5:2049"]
 BRIDGE = (
     "auto vmbr0\niface vmbr0 inet static\n address 10.0.10.1{}/24\n gateway 10.0.10.1\n bridge-ports {}\n"
@@ -181,3 +181,129 @@ def test_only_services_of_retired_vlan_may_be_removed(check_hosts, statement, re
     new = edited(edited(old, "sw.cfg", vlan.format(30), ""), "sw.cfg", statement.format(removed), "")
 
     assert check_hosts(old, new, accept_loss=["vlan:30"]).status == status
+
+
+def narrowed(files, name, port):
+    return edited(files, name, "out-interface=vlan40", f"out-interface=vlan40 protocol=tcp dst-port={port}")
+
+
+@pytest.mark.parametrize(
+    ("options", "ports", "status"),
+    [
+        ("soft", "2049", "failed"),
+        ("vers=3", "111,2049", "unverified"),
+        ("vers=3", "111,2049,20048", "passed"),
+        ("vers=3,mountport=4002", "111,2049,20048", "unverified"),
+        ("vers=4.2,port=2050", "2049", "failed"),
+    ],
+)
+def test_mount_options_select_the_needed_ports(check_hosts, options, ports, status):
+    old = cluster() | {"gw.rsc": ROUTER} | edited(STORAGE, "pve1/etc/pve/storage.cfg", "vers=4.2", options)
+
+    assert check_hosts(old, narrowed(old, "gw.rsc", ports), accept_loss=["firewall"]).status == status
+
+
+@pytest.mark.parametrize(("ports", "status"), [("3300,6789-7300", "passed"), ("3300,6789", "unverified")])
+def test_external_ceph_needs_the_ports_of_its_daemons(check_hosts, ports, status):
+    storage = "rbd: far\n\tmonhost 10.0.40.5 10.0.40.6\n"
+    old = cluster() | {"gw.rsc": ROUTER, "pve1/etc/pve/storage.cfg": storage}
+
+    assert check_hosts(old, narrowed(old, "gw.rsc", ports), accept_loss=["firewall"]).status == status
+
+
+@pytest.mark.parametrize(("port", "status"), [(2049, "passed"), (12049, "failed")])
+def test_forward_rule_sees_translated_destination(check_hosts, port, status):
+    nat = "/ip firewall nat\nadd action=dst-nat chain=dstnat dst-address=10.9.9.9"
+    old = cluster() | {"gw.rsc": f"{ROUTER}{nat} to-addresses=10.0.40.5 to-ports=2049\n"}
+
+    result = check_hosts(
+        old, narrowed(old, "gw.rsc", port), accept_loss=["firewall"], flows=["tcp:10.9.9.9:12049"]
+    )
+
+    assert result.status == status
+
+
+@pytest.mark.parametrize(("address", "status"), [("10.0.10.14", "passed"), ("10.0.10.23", "unverified")])
+def test_new_address_needs_source_nat(check_hosts, address, status):
+    nat = "/ip firewall nat\nadd action=masquerade chain=srcnat out-interface=ether8 src-address-list=nodes\n"
+    old = cluster() | {"gw.rsc": ROUTER + nat}
+    new = {name: text.replace("10.0.10.13", address) for name, text in old.items()}
+
+    assert check_hosts(old, new, accept_loss=["vmbr0"], accept=["downtime"]).status == status
+
+
+@pytest.mark.parametrize(("port", "status"), [(2049, "passed"), (22, "failed")])
+def test_ipv6_forward_rule_applies_to_routed_server(check_hosts, port, status):
+    ipv6 = (
+        "/ipv6 address\nadd address=fd00:10::1 interface=vlan10\nadd address=fd00:40::1 interface=vlan40\n"
+        "/ipv6 firewall filter\nadd action=accept chain=forward dst-address=fd00:40::/64\n"
+        "add action=drop chain=forward out-interface=vlan40\n"
+    )
+    old = (
+        cluster()
+        | {"gw.rsc": ROUTER + ipv6}
+        | edited(STORAGE, "pve1/etc/pve/storage.cfg", "10.0.40.5", "fd00:40::5")
+    )
+    old["pve1/etc/network/interfaces"] += (
+        "iface vmbr0 inet6 static\n address fd00:10::11/64\n gateway fd00:10::1\n"
+    )
+    new = edited(old, "gw.rsc", "40::/64", f"40::/64 protocol=tcp dst-port={port}")
+
+    assert check_hosts(old, new, accept_loss=["firewall"]).status == status
+
+
+@pytest.mark.parametrize(("port", "status"), [(2049, "passed"), (22, "failed")])
+def test_forward_rule_of_second_router_applies(check_hosts, port, status):
+    far = (
+        "# 2026-01-01 10:00:00 by RouterOS 7.16\n/system identity\nset name=far\n"
+        "/ip address\nadd address=10.0.40.2/24 interface=ether1\nadd address=10.0.50.1/24 interface=ether2\n"
+        "/ip route\nadd gateway=10.0.40.1\n"
+        "/ip firewall filter\nadd action=accept chain=forward dst-address=10.0.50.5\n"
+        "add action=drop chain=forward out-interface=ether2\n"
+    )
+    route = "/ip route\nadd dst-address=10.0.50.0/24 gateway=10.0.40.2\n"
+    old = cluster() | {"gw.rsc": ROUTER + route, "far.rsc": far}
+    new = edited(old, "far.rsc", "50.5", f"50.5 protocol=tcp dst-port={port}")
+
+    assert check_hosts(old, new, accept_loss=["firewall"], flows=["tcp:10.0.50.5:2049"]).status == status
+
+
+@pytest.mark.parametrize(
+    ("options", "ignored", "status"),
+    [(",ip=10.0.10.9/24", [], "passed"), ("", [], "failed"), ("", ["guest-vlans"], "passed")],
+)
+def test_accepted_forward_rule_must_not_isolate_guest(check_hosts, options, ignored, status):
+    old = cluster() | {
+        "gw.rsc": ROUTER,
+        "pve1/etc/pve/lxc/100.conf": f"net0: name=eth0,bridge=vmbr0{options}\n",
+    }
+    new = edited(old, "gw.rsc", "list=LAN out", "list=LAN src-address-list=nodes out")
+
+    assert check_hosts(old, new, accept_loss=["firewall"], ignore_needs=ignored).status == status
+
+
+@pytest.mark.parametrize(("address", "status"), [("10.0.20.1", "unverified"), ("10.0.20.7", "passed")])
+def test_only_address_of_switch_may_be_gateway_of_guest(check_hosts, address, status):
+    hosts = cluster() | {"pve1/etc/pve/lxc/100.conf": "net0: name=eth0,bridge=vmbr0,tag=20\n"}
+    old = hosts | catalyst(f"interface Vlan20\n ip address {address} 255.255.255.0\n")
+
+    assert check_hosts(old, hosts | catalyst(), accept_loss=["Vlan20"]).status == status
+
+
+def test_flow_that_uplink_denies_is_shown_as_broken(check_hosts):
+    acl = " ip access-group EDGE in\nip access-list extended EDGE\n"
+    acl += " deny ip host 10.0.40.5 any\n permit ip any any\n"
+
+    result = check_hosts(cluster() | catalyst(), cluster() | catalyst(acl), flows=FLOW)
+
+    assert [need["name"] for need in result.as_data()["needs"] if need["after"] == "broken"] == FLOW
+
+
+@pytest.mark.parametrize(
+    ("second", "status"), [("", "failed"), ("net1: name=eth1,bridge=vmbr0\n", "unverified")]
+)
+def test_new_guest_needs_uplink_unless_it_has_another_network(check_hosts, second, status):
+    old = cluster() | catalyst(" switchport trunk allowed vlan 10\n")
+    guest = {"pve1/etc/pve/lxc/100.conf": f"net0: name=eth0,bridge=vmbr0,tag=20\n{second}"}
+
+    assert check_hosts(old, old | guest).status == status

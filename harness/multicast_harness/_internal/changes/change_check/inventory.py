@@ -73,8 +73,8 @@ class Inventory:
     only_vlan: int | None = None
     card_ports: frozenset[tuple[str, str]] = frozenset()
     """The known ports and LAGs of all cards of the nodes, including those without a corosync link."""
-    node_gateways: frozenset[str] = frozenset()
-    """The switches that have the address of a node's gateway."""
+    traces_routers: bool = False
+    """Whether a switch has the address of a node's gateway."""
     is_on_link: bool = False
     """Whether the needs show that no node sends the cluster's traffic to a router."""
     idle_trunks: Mapping[tuple[str, str], set[int]] = field(default_factory=dict)

@@ -20,6 +20,7 @@ from ..needs.cluster_versions import NoClusterError
 from ..needs.delivery import Health
 from ..needs.end_state.guest_vlans import GUEST_VLANS
 from ..needs.end_state.results import end_state_needs
+from ..needs.filters.access_lists import with_new_denials
 from ..needs.flows import NamedFlow
 from ..needs.lost_multicast import with_lost_multicast
 from ..needs.reloading import reload_rejection
@@ -359,7 +360,7 @@ def _disables_link(old: SiteState, new: SiteState) -> bool:
 
 def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:
     old_end_state, new_end_state = end_state_needs(before, after)
-    old_needs, new_needs = before.needs | old_end_state, after.needs | new_end_state
+    old_needs, new_needs = before.needs | old_end_state, with_new_denials(before, after) | new_end_state
     names = [name for name in new_needs | old_needs if name not in after.state.setting.ignored]
     return [NeedChange(before=old_needs.get(name), after=new_needs.get(name)) for name in names]
 

@@ -99,7 +99,7 @@ class Assessment:
             if host in self.state.off:
                 return ConnectionOutcome(Health.BROKEN, f"{host} is off")
         traced = self._traced.outcome(connection)
-        for _, dropped in router_drops(self.state, connection):
+        for dropped in router_drops(self.state, connection).values():
             if dropped.health.rank > traced.health.rank:
                 traced = replace(dropped, routes=traced.routes)
         # Switches flood the link-local group of VRRP, so only corosync's group depends on snooping.

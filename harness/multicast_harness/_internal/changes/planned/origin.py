@@ -14,6 +14,7 @@ from pathlib import Path
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.scenario.cluster_config.old_versions import has_current_default_token
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.scenario.source.decoding import decode
@@ -95,6 +96,21 @@ def has_unknown_switch(variant: LoadedVariant) -> bool:
         return Cablings((site, site), None, (), ()).versions.states[0].switching.has_unknown_switch
     except HarnessError:
         return True
+
+
+def may_run_old_corosync(variant: LoadedVariant) -> bool:
+    """Return whether a scenario was imported from files that do not show corosync 3.1 or later."""
+    text = _read_text(variant.file)
+    recorded = _recorded_inputs(text, variant.file)
+    if not recorded:
+        return False
+    from .apply import load_unchanged  # noqa: PLC0415
+
+    try:
+        releases = load_unchanged(recorded, _recorded_options(text, variant)).corosync_releases
+    except HarnessError:
+        return True
+    return not releases or not all(map(has_current_default_token, releases))
 
 
 def _recorded_options(text: str, variant: LoadedVariant) -> SiteOptions:

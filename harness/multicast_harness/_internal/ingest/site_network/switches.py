@@ -30,9 +30,11 @@ class Switch:
     declared: frozenset[int] = frozenset()
 
     @cached_property
-    def forwarding(self) -> RouterOsForwarding | None:
-        """The firewall for routed packets, or None on a platform that uses access lists."""
-        return RouterOsForwarding(self.configuration.ledger) if self.device.platform == "routeros" else None
+    def forwarding(self) -> dict[int, RouterOsForwarding]:
+        """The firewall for routed packets by IP version. It is empty on a platform that uses access lists."""
+        if self.device.platform != "routeros":
+            return {}
+        return {version: RouterOsForwarding(self.configuration.ledger, version) for version in (4, 6)}
 
     @cached_property
     def device(self) -> Device:

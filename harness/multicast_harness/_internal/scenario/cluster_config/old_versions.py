@@ -42,6 +42,11 @@ def has_old_default_token(release: str) -> bool:
     return release.startswith("3.0.")
 
 
+def has_current_default_token(release: str) -> bool:
+    """Return whether a release is known to be 3.1.0 or later."""
+    return release.startswith("3.") and not has_old_default_token(release)
+
+
 def for_version(config: ClusterConfig, major_version: int) -> ClusterConfig:
     """Return a configuration with the defaults of a version of corosync."""
     if major_version >= CURRENT_VERSION:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
 
-from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.batch.coordinator import Batch, PlanFactory
 from multicast_harness._internal.engine.runner.cached_assumptions import planned_assumptions
 from multicast_harness._internal.errors import HarnessError, ScenarioError
@@ -29,7 +29,7 @@ OnProgress = Callable[[int, int, str], None]
 """A function that receives the number of finished predictions, their current total, and a description."""
 
 
-def audit(
+def audit(  # noqa: PLR0913  one parameter per option
     variant: LoadedVariant,
     *,
     cluster: str | None = None,
@@ -39,20 +39,24 @@ def audit(
     batch: Batch | None = None,
     on_progress: OnProgress | None = None,
     has_unknown_switch: Callable[[LoadedVariant], bool] = lambda _: False,
+    may_run_old_corosync: Callable[[LoadedVariant], bool] = lambda _: False,
 ) -> AuditResult:
     """Predict the effect of every single failure on a scenario's cluster, and rank the harmful failures.
 
     ``cluster`` names the cluster if there are several, and ``fencing`` replaces its fencing policy. A
     delivery pause is harmful if it exceeds ``max_pause_s``, whose default allows for the pause that a node
     crash causes. If ``pairs`` is true, the failures that are harmless alone are also tried in pairs.
-    ``has_unknown_switch`` returns whether the real network may have a switch that the scenario lacks.
+    ``has_unknown_switch`` returns whether the real network may have a switch that the scenario lacks,
+    and ``may_run_old_corosync`` whether its default token timeout may be 1 s.
 
     After a KeyboardInterrupt, return the results so far. Raises AuditError or ScenarioError for unusable
     input, and HostError if a Dask cluster fails.
     """
     site = read_site(variant, cluster, fencing)
     limit_s = site.default_max_pause_s if max_pause_s is None else max_pause_s
-    return _Audit(variant, site, limit_s, batch or Batch(), on_progress, has_unknown_switch).run(pairs=pairs)
+    tries_old_token = site.cluster.times.token_s is None and may_run_old_corosync(variant)
+    run = _Audit(variant, site, limit_s, batch or Batch(), on_progress, has_unknown_switch)
+    return run.run(pairs=pairs, tries_old_token=tries_old_token)
 
 
 @dataclass(slots=True)
@@ -97,7 +101,7 @@ class _Audit:
         self._groups: list[_Group] | None = None
         self._done = self._total = 0
 
-    def run(self, *, pairs: bool) -> AuditResult:
+    def run(self, *, pairs: bool, tries_old_token: bool) -> AuditResult:
         """Run the audit to its end or until the user interrupts it."""
         try:
             self._check_baseline()
@@ -112,6 +116,8 @@ class _Audit:
                     self._try(added)
                 self._groups = self._group()
                 self._find_remedies(self._groups)
+                if tries_old_token and not self._groups:
+                    self._try_old_token()
         except KeyboardInterrupt:
             return self._result(is_interrupted=True)
         return self._result(is_interrupted=False)
@@ -141,6 +147,25 @@ class _Audit:
         answers = self._predict(lambda index: self._site.plan_for(failures[index]), texts)
         for failure, answer in zip(failures, answers, strict=True):
             self._trials.append(self._trial(failure, answer))
+
+    def _try_old_token(self) -> None:
+        """Repeat the trials with the shorter default token timeout, and record a doubt if one does harm."""
+        site = self._site.with_old_token()
+        failures = [trial.failure for trial in self._trials if trial.impact]
+        texts = [f"{failure.text}, with corosync 3.0" for failure in failures]
+        answers = self._predict(lambda index: site.plan_for(failures[index]), texts)
+        for failure, answer in zip(failures, answers, strict=True):
+            if isinstance(answer, Observation) and answer.impact.severity(self._max_pause_s):
+                reason = (
+                    f"if the default token timeout is 1 s, as before corosync 3.1, this failure is harmful: "
+                    f"{failure.text}; set the token timeout, or add the output of corosync -v"
+                )
+                self._common.append(
+                    AssumptionCode.COROSYNC_VERSION.assumption(
+                        file=str(site.variant.file), reason=reason, subject="token-default"
+                    )
+                )
+                return
 
     def _trial(self, failure: Failure, answer: Observation | HarnessError) -> Trial:
         if isinstance(answer, HarnessError):

@@ -16,6 +16,7 @@ from multicast_harness._internal.plan.topology.network import PlannedNetwork
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.scenario.source import Data, closest
@@ -143,6 +144,16 @@ class AuditedNetwork(ResolvedScenario):
     def revised(self, edits: Iterable[Edit]) -> AuditedNetwork:
         """Return a copy of the site with the edits applied. Raises ScenarioError if they are invalid."""
         return _site(edited(self.variant, edits), self.cluster.name)
+
+    def with_old_token(self) -> AuditedNetwork:
+        """Return a copy of the site with the default token timeout of corosync 3.0 and earlier."""
+        token_s = replace(
+            self.cluster, differing=(), times=replace(self.cluster.times, token_s=OLD_TOKEN_MS / 1000)
+        ).token_s
+        traffic = ("traffic", self.cluster.name)
+        return self.revised(
+            [((*traffic, "token"), duration(token_s)), ((*traffic, "token_coefficient"), None)]
+        )
 
     def timeline(self, failure: Failure) -> list[Data]:
         """Return the timeline steps that inject a failure."""

@@ -29,7 +29,7 @@ from .node_settings import node_faults
 from .quorum_device import new_server_lines
 from .stale_references import stale_references
 from .storage_servers import StorageCheck
-from .switch_guards import denied_outside_needs, sufficient_limit_lines
+from .switch_guards import sufficient_limit_lines
 
 
 def revise_with_needs(
@@ -55,7 +55,6 @@ def revise_with_needs(
     revised = [finding for finding in revised if _place(finding) not in evaluated]
     revised += list(needs.uncertain_needs(revised))
     revised += StorageCheck(needs, *sites).findings()
-    revised += denied_outside_needs(needs)
     revised += GuestCheck(needs, *sites).findings()
     if options.simulates_networks:  # An intermediate state of a rollout may contain old addresses.
         revised += stale_references(needs, sites[1])

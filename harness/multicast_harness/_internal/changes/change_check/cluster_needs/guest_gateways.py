@@ -1,11 +1,18 @@
-"""Find the switch addresses that the guests of a broadcast domain may use as their gateway."""
+"""Find the switch addresses that guests may use as their gateway, and apply their filters."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from ipaddress import IPv4Interface, IPv4Network
 
+from multicast_harness._internal.changes.needs.assessment import severity
+from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome, Health
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.changes.needs.filters.access_lists import interface_filters
+from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER, client_access
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
+from multicast_harness._internal.ingest.guest_files import GuestDevice
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.port_index import routed_segment
@@ -16,7 +23,8 @@ class DomainAddresses:
     """The ``active`` switch addresses in a broadcast domain.
 
     ``virtual`` holds the anycast and virtual addresses among them. ``routing`` holds the addresses of the
-    switches that have another interface to route to.
+    switches that have another subnet to route to, and the addresses that a host uses as its gateway or that
+    are at either end of their subnet, where gateways usually are.
     """
 
     active: set[Address] = field(default_factory=set)
@@ -33,6 +41,12 @@ def domain_addresses(state: SiteState, segments: Collection[Segment]) -> DomainA
     """Return the addresses of the enabled VLAN interfaces that some segments reach."""
     domain = state.switching.domain(segments)
     found = DomainAddresses()
+    usual: set[Address] = set()
+    for host in configured_nodes(state):
+        usual.update(route.gateway for route in host.routes if route.gateway)
+    for _, address, _ in state.switching.vlan_interfaces:
+        if address.network.num_addresses > 2:
+            usual.update((address.network[1], address.network[-2]))
     for name, switch in state.switches.items():
         interfaces = switch.device.routed.values()
         for interface in interfaces:
@@ -43,9 +57,43 @@ def domain_addresses(state: SiteState, segments: Collection[Segment]) -> DomainA
             found.active.update(own, virtual)
             found.virtual.update(own if interface.is_anycast else virtual)
             others = [other for other in interfaces if other is not interface and not other.is_down]
-            if any(other.address != "none" or other.has_ipv6 for other in others):
-                found.routing.update(own)
+            has_other_subnet = any(other.address != "none" or other.has_ipv6 for other in others)
+            router = switch.forwarding.get(4)
+            has_uplink = router is not None and any(router.is_between(ip, REMOTE_SERVER) for ip in own)
+            is_router = has_other_subnet or has_uplink or len(interface.addresses) > 1
+            found.routing.update(own if is_router else own & usual)
     return found
+
+
+def routed_access(state: SiteState, segments: Collection[Segment], device: GuestDevice) -> ConnectionOutcome:
+    """Return whether the filters of a guest's gateway let it open connections to other networks.
+
+    Three addresses of the subnet stand for a guest whose address is unknown.
+    """
+    domain, addresses = state.switching.domain(segments), domain_addresses(state, segments)
+    gateway = parse_address(device.options.get("gw", ""))
+    gateways = addresses.active & {gateway} if gateway else addresses.gateways
+    outcomes = []
+    for name, own, segment in state.switching.vlan_interfaces:
+        if segment is None or segment not in domain or not isinstance(own, IPv4Interface):
+            continue
+        if not any(
+            ip in own.network and name in state.switching.address_owners.get(ip, ()) for ip in gateways
+        ):
+            continue
+        lists = interface_filters(state.switches[name], segment.vlan)
+        path = {(vlan_filter.entries, vlan_filter.routed == "in") for _, vlan_filter in lists}
+        clients = [device.address] if device.address else _sample_addresses(own.network)
+        outcomes += [client_access(state, "the guest", address, own.ip, [path]) for address in clients]
+    worst = max(outcomes, key=severity, default=ConnectionOutcome())
+    if any(outcome.health is not worst.health for outcome in outcomes):
+        return replace(worst, health=Health.UNKNOWN)
+    return worst
+
+
+def _sample_addresses(subnet: IPv4Network) -> list[IPv4Interface]:
+    indices = [subnet.num_addresses * eighths // 8 for eighths in (1, 4, 7)]
+    return [IPv4Interface((int(subnet[index]), subnet.prefixlen)) for index in indices]
 
 
 def _parse(texts: Iterable[str]) -> set[Address]:

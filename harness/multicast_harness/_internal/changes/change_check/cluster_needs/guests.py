@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from ipaddress import IPv4Interface
+from pathlib import PurePath
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.end_state.guest_vlans import (
     GUEST_VLANS,
     GuestPaths,
     GuestReach,
+    has_internal_name,
 )
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
+from multicast_harness._internal.changes.needs.switching import outer_tag
 from multicast_harness._internal.ingest.guest_files import (
     GuestDevice,
     guest_id,
@@ -30,9 +33,10 @@ from ..hosts.proxmox_sdn import vnet_devices
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..losses import ConnectivityLoss, PossibleLoss
 from ..needs_check import NeedsCheck
-from .guest_gateways import domain_addresses
+from .guest_gateways import domain_addresses, routed_access
 
 _Finding = Unverified | ConnectivityLoss
+_USUAL_MTU = 1500
 _PLAIN_OPTIONS = frozenset({"name", "type", "queues", "firewall", "ip", "gw"})
 """The options that a new device may have besides its MAC address and automatic addressing."""
 
@@ -53,6 +57,7 @@ class _Network:
         self.devices = [self._on_bridge(device) for device in read_guest_devices(site.inputs)]
         tags: set[int] = set()
         for device in (*self.devices, *self.vnets.values()):
+            tags.update(device.trunks)
             for node in self.nodes(device):
                 for attachment in state.hosts[node].tracer.from_guest(device.bridge, device.tags):
                     tags.update(attachment.tags)
@@ -92,6 +97,24 @@ class _Network:
             vlans.update(device.tags if reach is None else [each.vlan for each in reach.segments])
         return tuple(sorted(vlans))
 
+    def is_multihomed(self, device: GuestDevice) -> bool:
+        """Return whether the guest of a device is in another network too."""
+        return any(
+            each.guest == device.guest and (each.name != device.name or each.trunks) for each in self.devices
+        )
+
+    def needs_uplink(self, device: GuestDevice) -> bool:
+        """Return whether a guest depends on a tagged VLAN, which no host and no other guest can route."""
+        if not device.guest or not device.tags or not self.paths.tagged_uplink():
+            return False
+        vlan = device.tags[0]
+        for host in self.state.hosts.values():
+            if any(outer_tag(path) == vlan for paths in host.exits.values() for path in paths):
+                return False
+        # A device without a tag receives all VLANs of a VLAN-aware bridge.
+        neighbours = [each for each in self.devices if each.tags in {device.tags, ()}]
+        return not any(map(self.is_multihomed, neighbours)) and not has_internal_name(self.state, vlan)
+
     def find(self, device: GuestDevice) -> GuestDevice | None:
         """Return this state's version of a device. A copy on the same node takes precedence."""
         versions = [each for each in self.devices if (each.guest, each.name) == (device.guest, device.name)]
@@ -104,6 +127,7 @@ class GuestCheck:
     def __init__(self, needs: NeedsCheck, old_site: Site, new_site: Site) -> None:
         self._old = _Network(needs.old, old_site)
         self._new = _Network(needs.new, new_site)
+        self._filtered_guests = {PurePath(key).stem for key in proxmox_files(old_site)}
         self._has_sdn = any(file.kind == "vnets.cfg" for file in proxmox_files(new_site).values())
 
     def findings(self) -> Iterator[_Finding]:
@@ -123,6 +147,8 @@ class GuestCheck:
                     findings += self._unchanged_device(device, node)
                 if earlier is not None and GUEST_VLANS not in self._new.state.setting.ignored:
                     findings += self._lost_gateway(device, earlier, node)
+                if GUEST_VLANS not in self._new.state.setting.ignored:
+                    findings += self._lost_routing(device, earlier, node)
             faults = [finding for finding in findings if isinstance(finding, FaultyLine)]
             yield from faults[:1] or dict.fromkeys(findings)
 
@@ -181,12 +207,34 @@ class GuestCheck:
             doubt = _doubt(device, f"that network loses {lost}, which may be its gateway")
             yield EndangeredNeed.instead_of(doubt, remedy)
 
+    def _lost_routing(
+        self, device: GuestDevice, earlier: GuestDevice | None, node: str
+    ) -> Iterator[Unverified]:
+        """Require that the filters of a device's gateway do not begin to isolate it."""
+        old, new = self._old, self._new
+        after = routed_access(new.paths.state, new.possible_segments(device, node), device)
+        if after.health is Health.HEALTHY:
+            return
+        # A new guest may join a network that is already isolated.
+        for old_node in old.nodes(earlier or device):
+            before = routed_access(
+                old.paths.state, old.possible_segments(earlier or device, old_node), earlier or device
+            )
+            if before.health.rank >= after.health.rank:
+                return
+        if after.health is Health.BROKEN and new.reach(device, node) and not new.is_multihomed(device):
+            yield _fault(device, after.reason)
+        else:
+            remedy = f"permit its traffic, or add --ignore-need {GUEST_VLANS} if it is meant to be isolated"
+            yield EndangeredNeed.instead_of(_doubt(device, after.reason), remedy)
+
     def _edited_device(
         self, device: GuestDevice, earlier: GuestDevice | None, node: str
     ) -> Iterator[_Finding]:
         host, reach = self._new.state.hosts[node], self._new.reach(device, node)
-        if options := _unevaluated_options(device, earlier):
-            yield _doubt(device, f"its option {min(options)} is not evaluated")
+        bridge = host.device.bridges.get(device.bridge)
+        trunks = device.trunks if bridge and bridge.vlan_aware else ()
+        yield from self._option_findings(device, earlier, node, trunks)
         if device.bridge not in host.device.bridges:
             # SDN generates further bridges, which usually have other names.
             is_certain = host.configuration and device.bridge.startswith("vmbr") and not self._has_sdn
@@ -195,7 +243,11 @@ class GuestCheck:
         elif reach is None:
             yield _unknown_port(device, node)
         elif host.device.bridges[device.bridge].ports:
-            yield from self._uplink_findings(device, node, reach)
+            if device.tags or not trunks:
+                yield from self._uplink_findings(device, node, reach)
+            for vlan in trunks:
+                tagged = device._replace(tags=(vlan,))
+                yield from self._uplink_findings(tagged, node, self._new.reach(tagged, node) or reach)
         for problem in self._address_problems(device, reach):
             yield _fault(device, problem)
         if earlier is None:
@@ -206,6 +258,34 @@ class GuestCheck:
         elif reach is not None and old_vlans != self._new.vlans(device):
             yield self._loss(device, earlier, f"leaves {format_vlans(old_vlans)}")
 
+    def _option_findings(
+        self, device: GuestDevice, earlier: GuestDevice | None, node: str, trunks: tuple[int, ...]
+    ) -> Iterator[Unverified]:
+        """Evaluate the changed options of a device. The caller traces the VLANs in ``trunks``."""
+        host = self._new.state.hosts[node]
+        options = _unevaluated_options(device, earlier)
+        if trunks and (earlier is None or (earlier.trunks and set(earlier.trunks) <= set(trunks))):
+            options.discard("trunks")
+        if device.bridge in host.device.bridges:
+            options -= self._harmless_options(device, node)
+            if "virtio" in device.options and (device.mtu or 0) > host.tracer.mtu(device.bridge):
+                yield _fault(device, "it cannot start with an MTU above that of the bridge")
+        if options:
+            yield _doubt(device, f"its option {min(options)} is not evaluated")
+
+    def _harmless_options(self, device: GuestDevice, node: str) -> set[str]:
+        """Return the options whose new values cannot interrupt a guest's traffic."""
+        options = set()
+        if "rate" not in device.options or device.rate_mb_s >= 1:
+            options.add("rate")
+        # The comparison of the firewalls assumes that they apply, and therefore covers a new rule file.
+        if device.options.get("firewall", "0") == "0" or device.guest not in self._filtered_guests:
+            options.add("firewall")
+        has_usual_bridge = self._new.state.hosts[node].tracer.mtu(device.bridge) == _USUAL_MTU
+        if has_usual_bridge and "virtio" in device.options and device.mtu in {1, _USUAL_MTU}:
+            options.add("mtu")
+        return options
+
     def _uplink_findings(self, device: GuestDevice, node: str, reach: GuestReach) -> Iterator[Unverified]:
         if reach.dropping_ports or not reach.segments:
             yield _fault(device, f"{next(iter(reach.dropping_ports), node)} does not forward its frames")
@@ -213,16 +293,21 @@ class GuestCheck:
             not self._new.paths.has_exit(reach.segments)
             and GUEST_VLANS not in self._new.state.setting.ignored
         ):
+            if self._new.needs_uplink(device):
+                yield _fault(
+                    device, f"that network has no router, and {self._new.paths.tagged_uplink()} lacks it"
+                )
+                return
             remedy = f"add it to the uplink, or add --ignore-need {GUEST_VLANS} if it needs no router"
             yield EndangeredNeed.instead_of(_doubt(device, "that network has no router or uplink"), remedy)
 
     def _address_problems(self, device: GuestDevice, reach: GuestReach | None) -> Iterator[str]:
-        state, address = self._new.paths.state, _static_address(device)
+        state, address = self._new.paths.state, device.address
         for other in self._new.devices:
             if other.guest == device.guest or (other.bridge, other.tags) != (device.bridge, device.tags):
                 continue
             has_same_mac = device.mac_address and device.mac_address == other.mac_address
-            if has_same_mac or (address and address == _static_address(other)):
+            if has_same_mac or (address and address == other.address):
                 yield f"guest {other.guest} has the same address"
         if address is None or reach is None or not reach.segments:
             return
@@ -248,13 +333,6 @@ def _settings(device: GuestDevice) -> GuestDevice:
     return device._replace(file="", line=0)
 
 
-def _static_address(device: GuestDevice) -> IPv4Interface | None:
-    try:
-        return IPv4Interface(device.options.get("ip", ""))
-    except ValueError:
-        return None
-
-
 def _unevaluated_options(device: GuestDevice, earlier: GuestDevice | None) -> set[str]:
     """Return the changed options of an existing device, or the unusual options of a new device."""
     if earlier is not None:
@@ -263,7 +341,7 @@ def _unevaluated_options(device: GuestDevice, earlier: GuestDevice | None) -> se
     for key, value in device.options.items():
         if key not in _PLAIN_OPTIONS and value.lower() not in {device.mac_address, "auto", "dhcp"}:
             keys.add(key)
-    address, gateway = _static_address(device), parse_address(device.options.get("gw", ""))
+    address, gateway = device.address, parse_address(device.options.get("gw", ""))
     if "gw" in device.options and not (address and gateway and gateway in address.network):
         keys.add("gw")
     return keys

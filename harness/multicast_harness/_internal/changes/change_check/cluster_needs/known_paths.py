@@ -32,7 +32,7 @@ def with_known_paths(inventory: Inventory, needs: NeedsCheck, new_site: Site) ->
     return replace(
         inventory,
         card_ports=frozenset(card_ports),
-        node_gateways=frozenset(gateways),
+        traces_routers=bool(gateways),
         is_on_link=is_on_link,
         idle_trunks=_idle_trunks(needs.after, new_site) if is_on_link else {},
     )

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.filters.access_lists import filters_by_path
+from multicast_harness._internal.changes.needs.filters.access_lists import filters_by_path, list_denials
 from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
 from multicast_harness._internal.changes.needs.filters.routers import router_drops
 from multicast_harness._internal.changes.needs.packets import first_packet, reply_to
@@ -61,7 +62,7 @@ def blocking_firewalls(state: SiteState, connection: Connection) -> dict[str, bo
     ends = [(node, hop.interface, request, reply_to(request))]
     if owner and (own := state.hosts[owner].find(connection.destination)):
         ends.append((owner, own.interface, reply_to(request), request))
-    blocking = {name: drop.health is Health.BROKEN for name, drop in router_drops(state, connection)}
+    blocking = {name: drop.health is Health.BROKEN for name, drop in router_drops(state, connection).items()}
     for host, interface, sent, received in ends:
         firewall = state.firewall(host)
         if firewall is None:
@@ -73,6 +74,15 @@ def blocking_firewalls(state: SiteState, connection: Connection) -> dict[str, bo
         if results != {True}:
             blocking[host] = False in results
     return blocking
+
+
+def filter_health(assessment: Assessment, connection: Connection) -> Health:
+    """Return whether the firewalls and the access lists pass a connection."""
+    firewalls = blocking_firewalls(assessment.state, connection)
+    denials = list_denials(assessment, connection)
+    if any(firewalls.values()) or (denials and all(denials)):
+        return Health.BROKEN
+    return Health.UNKNOWN if firewalls or any(denials) else Health.HEALTHY
 
 
 def _link_problem(needs: NeedsCheck, node: str, before: NextHop, after: NextHop) -> str:

@@ -9,21 +9,27 @@ from ipaddress import IPv4Network, IPv6Network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
+from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.filters.access_lists import list_denials
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.ingest.address_references import address_references
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import NFS_PORT, StorageServer, read_storage_servers
+from multicast_harness._internal.ingest.storage_files import (
+    NFS_PORT,
+    RPCBIND_PORT,
+    StorageServer,
+    read_storage_servers,
+)
+from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .nfs_exports import permits_mount
 from .stale_references import RemovedAddresses
-from .storage_paths import blocking_firewalls, lost_path, may_lose_any_server
+from .storage_paths import blocking_firewalls, filter_health, lost_path, may_lose_any_server
 
 _Finding = Unverified | Assumption
 
@@ -67,6 +73,7 @@ class StorageCheck:
                 yield EndangeredNeed.instead_of(replace(doubt, code=AssumptionCode.NAME_RESOLUTION), remedy)
             return
         yield from self._compare_paths(server, before, after)
+        yield from self._further_services(server, before, after)
         yield from self._undecided_exports(server, before, after)
         if before != after:
             yield from self._locate(server, after)
@@ -97,6 +104,35 @@ class StorageCheck:
         if _has_other_mtu(needs.new, after) and before and not _has_other_mtu(needs.old, before):
             doubt = _doubt(server, f"{node} and the storage server {server.host} get different MTUs")
             yield EndangeredNeed.instead_of(doubt, "give the server and the nodes the same MTU")
+
+    def _further_services(
+        self, server: StorageServer, before: Connection | None, after: Connection
+    ) -> Iterator[_Finding]:
+        """Require that the filters pass the other services of a storage, such as rpcbind and mountd."""
+        needs, node = self._needs, after.sender
+        for ports in server.further_ports:
+            health = {port: filter_health(needs.after, replace(after, port=port)) for port in ports}
+            lost = []
+            for port in ports:
+                old = filter_health(needs.before, replace(before, port=port)) if before else Health.HEALTHY
+                if health[port].rank > old.rank:
+                    lost.append(port)
+            if not lost:
+                continue
+            over_udp = filter_health(needs.after, replace(after, protocol=UDP, port=lost[0]))
+            if health.get(RPCBIND_PORT) is Health.BROKEN and over_udp is Health.BROKEN:
+                yield _fault(
+                    server, node, "a filter drops port 111, which NFS needs without the option vers=4"
+                )
+            elif open_ports := [port for port in ports if health[port] is Health.HEALTHY]:
+                yield _doubt(
+                    server, f"mountd of {server.host} is assumed to use an open port, such as {open_ports[0]}"
+                ).out_of_scope()
+            else:
+                service = f"TCP port {lost[0]}" if len(ports) == 1 else "the port of mountd"
+                yield _doubt(
+                    server, f"a filter may drop {service}, which the storage {server.name} needs too"
+                )
 
     def _undecided_exports(
         self, server: StorageServer, before: Connection | None, after: Connection

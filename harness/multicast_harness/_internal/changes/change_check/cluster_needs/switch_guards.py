@@ -6,9 +6,8 @@ from collections.abc import Hashable, Iterator
 
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.access_lists import list_denials, routed_filters
+from multicast_harness._internal.changes.needs.filters.access_lists import routed_filters
 from multicast_harness._internal.changes.needs.hops import PortHop
 from multicast_harness._internal.changes.needs.packets import denies_packet, describe_packet
 from multicast_harness._internal.changes.needs.state import SiteState
@@ -27,7 +26,6 @@ from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.devices import VlanFilter
-from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from ..rejections import Rejection
 from ..switches.spanning_tree import guarded_ports, silent_scopes
@@ -45,36 +43,6 @@ def guard_rejections(needs: NeedsCheck) -> Iterator[Rejection]:
         if faults:
             existing = dict(find_faults(needs.before))
             yield from (fault for key, fault in faults.items() if key not in existing)
-
-
-def denied_outside_needs(needs: NeedsCheck) -> Iterator[Unverified]:
-    """Yield the needs that a port's access list begins to deny on the path to a server outside the input."""
-    if not any(
-        port.acl_in or port.acl_out
-        for switch in needs.new.switches.values()
-        for port in switch.ports.values()
-    ):
-        return
-    for need in needs.after.catalogue:
-        if need.name in needs.new.setting.ignored:
-            continue
-        for connection in need.connections:
-            sender, server = connection.sender, connection.receiver
-            if server in needs.new.running or needs.after.outcome(connection).health is Health.BROKEN:
-                continue
-            before = list_denials(needs.before, connection) if sender in needs.old.running else []
-            after = list_denials(needs.after, connection)
-            if sum(after) <= sum(before):
-                continue
-            reason = f"an access list denies the packets that {sender} needs for {need.title}"
-            if all(after):
-                yield FaultyLine(file=needs.source, reason=reason)
-            else:
-                doubt = Unverified(
-                    file=needs.source, reason=f"{reason}, on a possible path", needs_input=True
-                )
-                yield EndangeredNeed.instead_of(doubt, "permit them, or add the server's files and cable")
-            break
 
 
 def sufficient_limit_lines(state: SiteState) -> set[tuple[str, int]]:

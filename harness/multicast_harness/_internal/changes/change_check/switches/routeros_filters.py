@@ -236,13 +236,14 @@ def _report(
 
 
 def _are_forward_rules(switch: SwitchChange, changes: Sequence[SettingChange]) -> bool:
-    """Return whether all changes are in the IPv4 forward chain of the nodes' gateway."""
-    if switch.name not in switch.inventory.node_gateways:
+    """Return whether all changes are in a forward chain, and the nodes' gateway is known."""
+    if not switch.inventory.traces_routers:
         return False
     old, new = _forward_lines(switch.pair.old), _forward_lines(switch.pair.new)
     return all(change.setting.line.number in (old if change.kind == "removed" else new) for change in changes)
 
 
 def _forward_lines(configuration: Configuration) -> set[int]:
-    rows = _export(configuration).rows.get("ip firewall filter", ())
+    menus = _export(configuration).rows
+    rows = (*menus.get("ip firewall filter", ()), *menus.get("ipv6 firewall filter", ()))
     return {row.line().number for row in rows if row.get("chain") == "forward"}

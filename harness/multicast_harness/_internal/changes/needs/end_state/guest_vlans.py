@@ -84,6 +84,14 @@ class GuestPaths:
         has_router = any(interface.segment in domain for interface in switching.vlan_interfaces)
         return has_router or bool(self.edges.reached_from(segments))
 
+    def tagged_uplink(self) -> str:
+        """Return the title of a described uplink that tags a VLAN of the hosts, or an empty string."""
+        segments: list[Segment] = []
+        for port in self.state.switching.port_of.values():
+            segments += filter(None, (port.segment(port.tag(vlan)) for vlan in port.vlans))
+        uplinks = self.edges.upstream(self.edges.reached_from(segments))
+        return next((edge.port.title for edge in uplinks if edge.tag is not None), "")
+
 
 class GuestVlans:
     """Compares the VLANs of the nodes' bridges. The subnets cover those in which a host has an address."""
@@ -180,16 +188,12 @@ class GuestVlans:
         is_on_all_nodes = bool(segments) and all(reach.segments for reach in reaches.values())
         if not is_on_all_nodes or paths.has_exit(segments) or _is_internal(state, vlan):
             return ConnectionOutcome()
-        node_segments: list[Segment] = []
-        for port in state.switching.port_of.values():
-            node_segments += filter(None, (port.segment(port.tag(other)) for other in port.vlans))
-        for edge in paths.edges.upstream(paths.edges.reached_from(node_segments)):
-            if edge.tag is not None:
-                return ConnectionOutcome(
-                    Health.UNKNOWN,
-                    f"the new VLAN {vlan} connects only the nodes, because {edge.port.title} lacks it",
-                    remedy=f"add it to the uplink, or add --ignore-need {GUEST_VLANS} if it needs no router",
-                )
+        if uplink := paths.tagged_uplink():
+            return ConnectionOutcome(
+                Health.UNKNOWN,
+                f"the new VLAN {vlan} connects only the nodes, because {uplink} lacks it",
+                remedy=f"add it to the uplink, or add --ignore-need {GUEST_VLANS} if it needs no router",
+            )
         return ConnectionOutcome()
 
 
@@ -204,6 +208,11 @@ def _is_internal(state: SiteState, vlan: int) -> bool:
     """Return whether a VLAN is only prepared for the nodes. A bridge that lists it indicates guests."""
     if any(vlan in _listed_vlans(host) for host in configured_nodes(state)):
         return False
+    return has_internal_name(state, vlan)
+
+
+def has_internal_name(state: SiteState, vlan: int) -> bool:
+    """Return whether the name of a VLAN suggests that it needs no router."""
     declarations = [switch.device.vlans.get(vlan) for switch in state.switches.values()]
     return any(_INTERNAL_NAME.search(declared.name) for declared in declarations if declared)
 

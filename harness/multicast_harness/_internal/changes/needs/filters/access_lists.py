@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.ingest.site_network.hosts import Host, NextHop
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.site.devices import AclEntry, VlanFilter, vlan_subject
 from multicast_harness._internal.site.link_rules import Segment
-from ..assessment import Assessment
-from ..delivery import Connection
+from ..assessment import Assessment, NeedResult
+from ..delivery import Connection, Health
 from ..end_state.edge_ports import EdgePorts
 from ..packets import denies_packet, first_packet, reply_to
 from ..state import SiteState
@@ -46,6 +47,11 @@ def filters_by_path(assessment: Assessment, connection: Connection) -> Iterator[
     for _, vlan, _, vlan_filter in routed_filters(assessment, host):
         if is_routed and vlan in vlans:
             at_gateway.add((vlan_filter.entries, vlan_filter.routed == "in"))
+    gateways = state.switching.address_owners.get(hop.address, []) if is_routed else []
+    for name, address, segment in state.switching.vlan_interfaces:
+        if name in gateways and segment is not None and connection.destination in address.network:
+            for _, vlan_filter in interface_filters(state.switches[name], segment.vlan):
+                at_gateway.add((vlan_filter.entries, vlan_filter.routed == "out"))
     # Only a storage has no receiver, and may be behind the ports that are described as storage.
     for ports in _paths(state, host.name, hop, is_routed=is_routed, is_storage=not connection.receiver):
         filters = set(at_gateway)
@@ -96,8 +102,44 @@ def routed_filters(assessment: Assessment, host: Host) -> Iterator[tuple[Switch,
             continue
         for name in sorted(state.switches.keys() & state.switching.address_owners.get(route.gateway, ())):
             switch = state.switches[name]
-            for number, vlan_filter in switch.device.vlan_filters.items():
-                subjects = switch.configuration.ledger.subjects(Line(number=number, text=""))
-                for segment in assessment.tracer.entrance(host, route.interface).segments:
-                    if vlan_filter.routed and vlan_subject(segment.vlan) in subjects:
-                        yield switch, segment.vlan, number, vlan_filter
+            for segment in assessment.tracer.entrance(host, route.interface).segments:
+                for number, vlan_filter in interface_filters(switch, segment.vlan):
+                    yield switch, segment.vlan, number, vlan_filter
+
+
+def interface_filters(switch: Switch, vlan: int) -> Iterator[tuple[int, VlanFilter]]:
+    """Yield the line and the list of each filter on the IP interface of a VLAN."""
+    for number, vlan_filter in switch.device.vlan_filters.items():
+        subjects = switch.configuration.ledger.subjects(Line(number=number, text=""))
+        if vlan_filter.routed and vlan_subject(vlan) in subjects:
+            yield number, vlan_filter
+
+
+def with_new_denials(before: Assessment, after: Assessment) -> dict[str, NeedResult]:
+    """Return the needs of NEW, with the new denials on the possible paths to a server outside the input."""
+    results = dict(after.needs)
+    if not any(map(_has_access_list, after.state.switches.values())):
+        return results
+    for need in after.catalogue:
+        for connection in need.connections:
+            sender, server, result = connection.sender, connection.receiver, results[need.name]
+            if server in after.state.running or after.outcome(connection).health is Health.BROKEN:
+                continue
+            old_denials = list_denials(before, connection) if sender in before.state.running else []
+            denials = list_denials(after, connection)
+            if sum(denials) <= sum(old_denials):
+                continue
+            health, reason = Health.BROKEN, f"an access list denies the packets of {sender}, or their replies"
+            if not all(denials):
+                health, reason = Health.UNKNOWN, f"{reason}, on a possible path"
+            if health.rank > result.health.rank:
+                remedy = "permit them, or add the server's files and cable"
+                result = replace(result, health=health, reason=reason, remedy=remedy, is_guess=False)
+            results[need.name] = replace(result, pairs={**result.pairs, (sender, server): health})
+    return results
+
+
+def _has_access_list(switch: Switch) -> bool:
+    return bool(switch.device.vlan_filters) or any(
+        port.acl_in or port.acl_out for port in switch.ports.values()
+    )

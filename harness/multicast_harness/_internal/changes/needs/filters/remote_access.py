@@ -1,9 +1,9 @@
-"""Decide whether a filter makes the default gateway useless to a node."""
+"""Decide whether a filter makes the default gateway useless to a node or a guest."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Address, IPv4Interface, IPv4Network, IPv6Address, IPv6Interface
 
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
@@ -14,11 +14,13 @@ from multicast_harness._internal.site.devices import AclEntry
 from ..assessment import Assessment
 from ..delivery import CLIENT_PORT, Connection, ConnectionOutcome, Health
 from ..packets import denies_packet, first_packet, reply_to
-from .access_lists import filters_by_path
-from .routers import router_drops
+from ..state import SiteState
+from .access_lists import PathFilters, filters_by_path
+from .routers import drops_from
 
 REMOTE_SERVER = IPv4Address("203.0.114.1")
 """A modelled Internet host. It is outside the documentation prefixes, which filters often drop."""
+_REMOTE_SERVERS: dict[int, Address] = {4: REMOTE_SERVER, 6: IPv6Address("2001:db9::1")}
 OUTGOING_SERVICES = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260))
 """Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
 
@@ -26,33 +28,52 @@ OUTGOING_SERVICES = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260)
 def remote_access(assessment: Assessment, node: str, gateway: Address) -> ConnectionOutcome:
     """Return whether the filters on the path through a default gateway let a node open connections."""
     host = assessment.state.hosts[node]
-    hop = host.next_hop(REMOTE_SERVER)
+    server = _REMOTE_SERVERS[gateway.version]
+    hop = host.next_hop(server)
     if hop is None or hop.address != gateway or (own := host.find(hop.source)) is None:
         return ConnectionOutcome()
-    samples = [
-        Connection(sender=node, receiver="", destination=REMOTE_SERVER, protocol=protocol, port=port)
-        for protocol, port in OUTGOING_SERVICES
-    ]
-    drops = [dict(router_drops(assessment.state, sample)) for sample in samples]
+    paths = list(filters_by_path(assessment, Connection(sender=node, receiver="", destination=server)))
+    return client_access(assessment.state, node, own.value, gateway, paths)
+
+
+def client_access(
+    state: SiteState,
+    client: str,
+    address: IPv4Interface | IPv6Interface,
+    gateway: Address,
+    paths: Sequence[PathFilters],
+) -> ConnectionOutcome:
+    """Return whether the routers, and the access lists on some paths, let a client open connections."""
+    requests = []
+    for protocol, port in OUTGOING_SERVICES:
+        sample = Connection(
+            sender=client,
+            receiver="",
+            destination=_REMOTE_SERVERS[address.version],
+            protocol=protocol,
+            port=port,
+        )
+        requests.append(first_packet(sample, address.ip))
+    drops = [drops_from(state, gateway, request) for request in requests]
     for router in drops[0]:
         if all(router in drop for drop in drops):
             mildest = min((drop[router] for drop in drops), key=lambda outcome: outcome.health.rank)
-            return ConnectionOutcome(mildest.health, f"{node} loses the Internet, as {mildest.reason}")
+            return ConnectionOutcome(mildest.health, f"{client} loses the Internet, as {mildest.reason}")
 
-    requests = [first_packet(sample, hop.source) for sample in samples]
     packets = {True: requests, False: [reply_to(request) for request in requests]}
-    subnet = IPv4Network(own.value.network)
     blocked = []
-    for filters in filters_by_path(assessment, samples[0]):
+    for filters in paths:
         is_blocked = False
         for entries, is_request in filters:
             if all(denies_packet(entries, packet) for packet in packets[is_request]):
-                is_isolated = _denies_all_servers(entries, hop.source, subnet, is_request=is_request)
+                is_isolated = _denies_all_servers(
+                    entries, address.ip, IPv4Network(address.network), is_request=is_request
+                )
                 is_blocked |= is_isolated or _lacks_final_permit(entries)
         blocked.append(is_blocked)
     if not any(blocked):
         return ConnectionOutcome()
-    reason = f"an access list denies the connections of {node} to other subnets, or their replies"
+    reason = f"an access list denies the connections of {client} to other subnets, or their replies"
     if all(blocked):
         return ConnectionOutcome(Health.BROKEN, reason)
     remedy = 'permit them, or describe only the port that leads to the gateway as "gateway"'
