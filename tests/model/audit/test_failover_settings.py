@@ -148,3 +148,20 @@ expect: [{cluster: ring, since: 19s, at: 65s, new_rings: 0}]
     variant = load(Path("a.scenario.yaml")).variants[0]
     fixes = find_fixes(variant, build(variant)).fixes
     assert {"portfast", "updelay"} <= {fix.moves[0].changes[0][0][-1] for fix in fixes}
+
+
+@pytest.mark.parametrize(
+    ("interval", "token", "is_doubt"), [(800, "", True), (200, "", False), (800, "token: 3000\n", False)]
+)
+def test_slow_failover_depends_on_the_default_token_timeout(capsys, interval, token, is_doubt):
+    files = two_switches()
+    files["corosync.conf"] = COROSYNC.format("".join(map(NODE.format, NUMBERS))).replace(
+        "version", f"{token}version"
+    )
+    for number in NUMBERS:
+        peers = " ".join(f"10.44.0.{peer}" for peer in NUMBERS if peer != number)
+        monitor = f"bond-arp-interval {interval}\n bond-arp-ip-target {peers}"
+        files[f"n{number}.interfaces"] = HOST.format(number).replace("bond-miimon 100", monitor)
+    report, _ = audited(capsys, files)
+    doubts = {entry["code"] for entry in report["assumptions"] if entry["can_hide_failure"]}
+    assert ("corosync-version" in doubts) is is_doubt

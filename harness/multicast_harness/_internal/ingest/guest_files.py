@@ -13,6 +13,7 @@ from .service_inputs import read_text
 
 _GUEST_FILE = re.compile(r"(?:/nodes/(?P<node>[^/]+))?/(?:qemu-server|lxc)/(?P<guest>\d+)\.conf$")
 _DEVICE = re.compile(r"(net|ipconfig)(\d+): *(\S+)")
+_VOLUME = re.compile(r"(?:rootfs|(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+): *(?:\w+=)?([\w.-]+):")
 _OTHER_NETWORKING = re.compile(r"hostpci\d|args:|hookscript:|lxc\.net")
 _MAC_ADDRESS = re.compile(r"(?:[\da-f]{2}:){5}[\da-f]{2}", re.IGNORECASE)
 
@@ -79,6 +80,11 @@ def has_only_bridged_devices(member: Member) -> bool:
     lines = _current_lines(member)
     count = sum(line.startswith("net") for line in lines)
     return 0 < count == len(list(_devices(member))) and not any(map(_OTHER_NETWORKING.match, lines))
+
+
+def used_storage(member: Member) -> set[str]:
+    """Return the IDs of the storages that hold a guest's volumes."""
+    return {match[1] for match in map(_VOLUME.match, _current_lines(member)) if match}
 
 
 def _current_lines(member: Member) -> list[str]:

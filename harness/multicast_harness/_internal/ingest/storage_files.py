@@ -23,6 +23,9 @@ _MOUNT = re.compile(
 )
 _WITH_PORT = re.compile(r"(\[.*\]|[^:]*):(\d{1,5})")
 _UNRELATED_OPTIONS = frozenset({"content", "prune-backups", "maxfiles", "max-protected-backups"})
+_MOUNT_TUNING = re.compile(
+    r"defaults|hard|no(?:dir)?atime|relatime|nconnect=(?:[1-9]|1[0-6])|[rw]size=[1-9]\d{4,6}"
+)
 _LOCAL_KINDS = frozenset({"dir", "lvmthin", "zfspool", "btrfs"})
 NFS_PORT = _PORTS["nfs"]
 RPCBIND_PORT = 111
@@ -66,6 +69,14 @@ class Export(NamedTuple):
     client: str
     network: IPv4Network | IPv6Network | None
     options: frozenset[str]
+
+
+class _Entry(NamedTuple):
+    """A storage, and its settings that no check evaluates. An unknown line has no kind and no name."""
+
+    kind: str
+    name: str
+    settings: str
 
 
 def read_storage_servers(inputs: Inputs) -> Iterator[StorageServer]:
@@ -127,35 +138,50 @@ def _mounted_servers(member: Member) -> Iterator[StorageServer]:
 
 
 def changes_only_servers(old: Member | None, new: Member) -> bool:
-    """Return whether a storage.cfg or fstab only adds storage, or changes its servers, clients or content."""
+    """Return whether a storage.cfg or fstab only adds or removes storage, or changes servers or tuning."""
     parse = {"storage.cfg": _proxmox_entries, "fstab": _mount_entries}.get(_base_name(new))
     if parse is None:
         return False
     before = parse(read_text(old)) if old else set()
     after = parse(read_text(new))
-    return before <= after and all(kind in _PORTS or kind in _LOCAL_KINDS for kind, _ in after - before)
+    removed = storage_names(old) - storage_names(new) if old else set()
+    if not all(entry.name in removed for entry in before - after):
+        return False
+    return all(entry.kind in _PROXMOX_PORTS or entry.kind in _LOCAL_KINDS for entry in after - before)
 
 
-def _proxmox_entries(text: str) -> set[tuple[str, str]]:
+def storage_names(member: Member) -> set[str]:
+    """Return the IDs in a storage.cfg, or the mount points of the network storage in an fstab."""
+    parse = _mount_entries if _base_name(member) == "fstab" else _proxmox_entries
+    return {entry.name for entry in parse(read_text(member)) if entry.name}
+
+
+def _without_tuning(options: str) -> str:
+    return ",".join(sorted(option for option in options.split(",") if not _MOUNT_TUNING.fullmatch(option)))
+
+
+def _proxmox_entries(text: str) -> set[_Entry]:
     """Return the type and the other settings of each storage. A line outside a section has no type."""
-    entries = {("", line) for line in _setting_lines(_SECTION.sub("", text))}
+    entries = {_Entry("", "", line) for line in _setting_lines(_SECTION.sub("", text))}
     for section in _SECTION.finditer(text):
         ignored = set(_UNRELATED_OPTIONS)
         if section["kind"] in _PORTS:
-            ignored |= {"server", "portal", "nodes"}
+            ignored |= {"server", "portal", "nodes", "options"}
         lines = [line for line in _setting_lines(section["body"]) if line.split()[0] not in ignored]
-        entries.add((section["kind"], "\n".join([section["name"], *sorted(lines)])))
+        lines.append(_without_tuning(dict(_OPTION.findall(section["body"])).get("options", "")))
+        entries.add(_Entry(section["kind"], section["name"], "\n".join(sorted(lines))))
     return entries
 
 
-def _mount_entries(text: str) -> set[tuple[str, str]]:
+def _mount_entries(text: str) -> set[_Entry]:
     entries = set()
     for line in _setting_lines(text):
         mount = _MOUNT.match(line)
         if mount and mount["kind"] in _PORTS:
-            entries.add((mount["kind"], line[mount.start("path") :]))
+            settings = f"{mount['path']} {_without_tuning(mount['options'])}"
+            entries.add(_Entry(mount["kind"], mount["name"], settings))
         else:
-            entries.add(("", line))
+            entries.add(_Entry("", "", line))
     return entries
 
 

@@ -2,36 +2,11 @@
 
 import pytest
 
+from tests.unit.changes.change_check.small_site import BOND, NODES, catalyst, cluster, edited
+
 pytestmark = pytest.mark.slow
-NODES = (1, 2, 3)
 STORAGE = {"pve1/etc/pve/storage.cfg": "nfs: nas\n\texport /tank\n\tserver 10.0.40.5\n\toptions vers=4.2\n"}
 FLOW = ["tcp:10.0.40.5:2049"]
-BRIDGE = (
-    "auto vmbr0\niface vmbr0 inet static\n address 10.0.10.1{}/24\n gateway 10.0.10.1\n bridge-ports {}\n"
-)
-BOND = (
-    "auto bond0\niface bond0 inet manual\n"
-    " bond-slaves eno1 eno2\n bond-mode active-backup\n bond-miimon 100\n"
-)
-
-
-def cluster(bond=""):
-    files, nodes = {}, ""
-    for number in NODES:
-        nodes += f"node {{\nname: pve{number}\nnodeid: {number}\nring0_addr: 10.0.10.1{number}\n}}\n"
-        files[f"pve{number}/etc/network/interfaces"] = bond + BRIDGE.format(
-            number, "bond0" if bond else "eno1"
-        )
-    totem = "totem {\nversion: 2\ncluster_name: lab\ntransport: knet\n}\n"
-    quorum = "quorum {\nprovider: corosync_votequorum\n}\n"
-    return files | {"corosync.conf": f"{totem}{quorum}nodelist {{\n{nodes}}}\n"}
-
-
-def edited(files, name, old, new):
-    assert old in files[name]
-    return files | {name: files[name].replace(old, new)}
-
-
 ROUTER = """\
 # 2026-01-01 10:00:00 by RouterOS 7.16
 /interface bridge
@@ -91,19 +66,6 @@ def test_forward_chain_that_isolates_nodes_fails(check_hosts, edit):
     old = cluster() | {"gw.rsc": ROUTER}
 
     assert check_hosts(old, edited(old, "gw.rsc", *edit), accept_loss=["firewall"]).status == "failed"
-
-
-def catalyst(extra="", cards=(1,)):
-    text = "version 16.12\nhostname sw\nvtp mode transparent\nvlan 10\nvlan 20\n"
-    cables = "Device A,Termination A,Device B,Termination B\n"
-    for number in NODES:
-        for card in cards:
-            name = f"GigabitEthernet1/0/{card}{number}"
-            text += f"interface {name}\n switchport mode trunk\n switchport trunk native vlan 10\n"
-            text += f" description mail{card}{number}\n"
-            cables += f"pve{number},eno{card},sw,{name}\n"
-    text += "interface GigabitEthernet1/0/48\n description uplink\n switchport mode trunk\n"
-    return {"sw.cfg": f"{text}{extra}end\n", "cables.csv": cables}
 
 
 @pytest.mark.parametrize(

@@ -51,6 +51,11 @@ class MlagMismatch(ConnectivityLoss):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class LostTolerance(ConnectivityLoss):
+    """A cluster's loss of the votes with which it survives the failure of a node."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class PrunedVlans(ConnectivityLoss):
     """The loss of some VLANs on a trunk that still carries others."""
 
@@ -87,6 +92,13 @@ class MovedGateway(Unverified):
 
     ``host_file`` is the source of the host's new configuration.
     """
+
+    host_file: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ReplacedGateway(Unverified):
+    """A line that only gives a route the address of another router. ``host_file`` is as in MovedGateway."""
 
     host_file: str
 
@@ -153,8 +165,10 @@ def advised_selector(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -
 
 
 def suggest_correction(losses: Sequence[ConnectivityLoss], intended: Sequence[IntendedLoss]) -> str:
-    """Return the correction of a VLAN list that is probably mistyped, or an empty string."""
+    """Return the correction of a loss that is probably a mistake, or an empty string."""
     for loss in losses:
+        if isinstance(loss, LostTolerance) and not is_intended(loss, intended):
+            return "add a quorum device, or set two_node"
         if not isinstance(loss, PrunedVlans) or is_intended(loss, intended):
             continue
         if isinstance(loss, ReplacedVlans):

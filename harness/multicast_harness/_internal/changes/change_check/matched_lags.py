@@ -1,11 +1,12 @@
-"""Find the bonds whose switch ports are known to form a matching LAG."""
+"""Find the bonds whose switch ports are known to match their mode."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.ingest.site_network.hosts import Bundling, Uplink
+from multicast_harness._internal.ingest.site_network.hosts import Bundling, Host, Uplink
 from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.site.host_settings.defaults import resolve_bond
 from ..needs.state import SiteState
 
 
@@ -30,7 +31,24 @@ def find_matched_lags(state: SiteState) -> MatchedLags:
             if members := _matching_members(state, host.name, uplink):
                 matched.bonds.add((host.configuration.ledger.source, uplink.name))
                 matched.members |= members
+            elif _is_matching_backup(state, host, uplink):
+                matched.bonds.add((host.configuration.ledger.source, uplink.name))
     return matched
+
+
+def _is_matching_backup(state: SiteState, host: Host, uplink: Uplink) -> bool:
+    """Return whether an active-backup bond has link monitoring, and known ports outside any LAG."""
+    bond = host.device.lags.get(uplink.name)
+    if bond is None:
+        return False
+    settings = resolve_bond(host.device, bond)
+    ports = [port for _, port in state.switching.carriers(host.name, uplink)]
+    if bond.bundling != "active-backup" or not settings.get("miimon") or len(ports) != len(uplink.cards):
+        return False
+    return all(
+        port.members and port.bundling is Bundling.NONE and not port.is_guess and not port.fault
+        for port in ports
+    )
 
 
 def _matching_members(state: SiteState, host: str, uplink: Uplink) -> set[tuple[str, str]]:

@@ -170,6 +170,9 @@ class NeedsCheck:
         self._order_check, self._requires_healthy = options.order_check, options.require_healthy
         listed = with_listed_interfaces(self._versions.states, cablings.old_site)
         self.old, self.new = with_lost_multicast(listed, cablings.old_site)[:2]
+        if options.checks_order and (replaced := _replaced_nodes(self.old, self.new)):
+            self.new = replace(self.new, off=self.new.off | replaced)
+            self._order_check = None  # The old node must leave first, which is a precaution of its own.
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         self._validate_ignored_needs()
@@ -342,6 +345,21 @@ def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) ->
         yield kind(
             file=source, reason=question.text, remedy=question.remedy, code=question.code, needs_input=True
         )
+
+
+def _replaced_nodes(old: SiteState, new: SiteState) -> frozenset[str]:
+    """Return the leaving nodes whose known switch ports all lead to a joining node in NEW."""
+    joining = new.running.keys() - old.running.keys()
+    taken = set()
+    for card, cable in new.cables.items():
+        if card.host in joining and cable.port and not cable.is_guess:
+            taken.add((cable.switch, cable.port))
+    replaced = set()
+    for node in old.running.keys() - new.running.keys():
+        ports = {(cable.switch, cable.port) for card, cable in old.cables.items() if card.host == node}
+        if ports and ports <= taken:
+            replaced.add(node)
+    return frozenset(replaced)
 
 
 def _disables_link(old: SiteState, new: SiteState) -> bool:

@@ -23,7 +23,7 @@ from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import SettingChange, Unverified
@@ -129,7 +129,10 @@ class DeliberateMoves:
             return True
         if place in enabling_lines:
             return True
-        return place in self._node_list_lines and self._check.replaces_link_simulations
+        # A name may replace its own address, or the reverse.
+        has_same_nodes = self._old.config.nodes == self._new.config.nodes and self._check.comparison.are_met
+        is_name = has_same_nodes and self._old.config.knet.links == self._new.config.knet.links
+        return place in self._node_list_lines and (is_name or self._check.replaces_link_simulations)
 
     @cached_property
     def _files_with_kept_gateways(self) -> set[str]:
@@ -222,6 +225,8 @@ class DeliberateMoves:
                 is_covered = key.startswith(_NODE_LIST_KEYS)
             elif (section, key) == ("quorum", "two_node"):
                 is_covered = len(old.nodes) != len(new.nodes) and new.two_node == (len(new.nodes) == 2)
+            elif (section, key) == ("totem", "transport"):
+                is_covered = self._check.replaces_link_simulations and new.transport is Transport.KNET
             else:
                 is_covered = False
             if is_covered:

@@ -5,39 +5,60 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.ingest.address_references import (
+    address_references,
+    changes_unrelated_options,
+)
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.guest_files import guest_id, used_storage
+from multicast_harness._internal.ingest.host_service_files import etc_path, only_tunes_kernel
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import changes_only_servers, is_exports_file
+from multicast_harness._internal.ingest.storage_files import (
+    changes_only_servers,
+    is_exports_file,
+    storage_names,
+)
 from multicast_harness._internal.site.names import match_device_name
-from ..line_diff import Unverified
+from ..line_diff import FaultyLine, Unverified
 from ..losses import ConnectivityLoss, PossibleLoss
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
+from .ceph_changes import evaluated_ceph_files
 from .deliberate_moves import Finding
 from .guests import evaluated_guest_files
+from .host_services import changes_only_service_servers
 from .nfs_exports import export_findings
 from .stale_references import RemovedAddresses
 
 
 def revise_files(findings: Sequence[Finding], needs: NeedsCheck, old: Site, new: Site) -> Iterator[Finding]:
-    """Yield the findings, without those about the whole files of guests, storage and new nodes."""
-    evaluated = evaluated_guest_files(old, new)
-    firewalls = set()
+    """Yield the findings, without those about the whole files of guests, services and new hosts."""
+    evaluated = evaluated_guest_files(old, new) | evaluated_ceph_files(needs, old, new)
+    new_files = _new_server_files(needs, old)
     knows_nodes = len(configured_nodes(needs.new)) == len(needs.new.running)
     for before, after in pair_files(old.files, new.files):
         if before is None and after is not None and _is_server_firewall(after, needs):
             reason = f"the new firewall of {after.member.host} may drop the connections of other clients"
             loss = ConnectivityLoss(device=after.member.host, port="firewall", reason=reason)
-            firewalls.add(after.member.name)
+            new_files.add(after.member.name)
             yield PossibleLoss(file=after.member.name, reason=reason, loss=loss)
         if after is None or not after.problem or not after.digest:
             continue
         earlier, member = before.member if before else None, after.member
         is_on_node = not member.host or match_device_name(member.host, needs.new.running)
-        if earlier is None and _is_usual_copy(after, needs, new):
+        is_copy = earlier is None and _is_usual_copy(after, needs, new)
+        is_tuning = only_tunes_kernel(earlier, member) or changes_unrelated_options(earlier, member)
+        if (
+            is_copy
+            or is_tuning
+            or (knows_nodes and changes_only_service_servers(earlier, member, needs, new))
+        ):
             evaluated.add(member.name)
         if knows_nodes and is_on_node and changes_only_servers(earlier, member):
             evaluated.add(member.name)
+            yield from _removed_storage(earlier, member, new)
         if knows_nodes and earlier and is_exports_file(member) and member.host in needs.new.hosts:
             evaluated.add(member.name)
             yield from export_findings(earlier, member, RemovedAddresses(needs.old, needs.new))
@@ -45,10 +66,45 @@ def revise_files(findings: Sequence[Finding], needs: NeedsCheck, old: Site, new:
     files = [file for file in (*old.files, *new.files) if file.member.name in evaluated]
     superseded = {(file.member.name, file.problem) for file in files}
     for finding in findings:
-        if isinstance(finding, Unverified) and finding.is_new_file and finding.file in firewalls:
+        if isinstance(finding, Unverified) and finding.is_new_file and finding.file in new_files:
             continue
         if isinstance(finding, ConnectivityLoss) or (finding.file, finding.reason) not in superseded:
             yield finding
+
+
+def _removed_storage(old: Member | None, new: Member, site: Site) -> Iterator[Unverified]:
+    """Yield a fault for each removed storage that a guest uses, and a possible loss for each other one."""
+    if old is None:
+        return
+    for name in sorted(storage_names(old) - storage_names(new)):
+        users = [guest for guest in filter(guest_id, all_files(site.inputs)) if name in used_storage(guest)]
+        if users:
+            yield FaultyLine(
+                file=new.name, reason=f"the storage {name} is removed, but guest {guest_id(users[0])} uses it"
+            )
+        else:
+            reason = f"the storage {name} is removed, and a guest or a job may still use it"
+            yield PossibleLoss(
+                file=new.name,
+                reason=reason,
+                loss=ConnectivityLoss(device="storage", port=name, reason=reason),
+            )
+
+
+def _new_server_files(needs: NeedsCheck, old: Site) -> set[str]:
+    """Return the network files of the new servers whose addresses the needs trace from known ports."""
+    state, names = needs.new, set()
+    subnets = {own.value.network for host in configured_nodes(state) for own in host.addresses}
+    unplaced = {card.host for card, cable in state.cables.items() if cable.is_guess or not cable.port}
+    for host in state.hosts.values():
+        is_new = host.name not in needs.old.hosts or needs.old.hosts[host.name].configuration is None
+        if not is_new or host.configuration is None or host.name in unplaced or host.device.bridges:
+            continue
+        used = {reference.address for reference in address_references(old.inputs)}
+        is_traced = all(own.value.network in subnets and own.value.ip not in used for own in host.addresses)
+        if host.addresses and is_traced and needs.comparison.are_met:
+            names.add(host.configuration.ledger.source)
+    return names
 
 
 def _is_server_firewall(file: InputFile, needs: NeedsCheck) -> bool:
@@ -60,17 +116,12 @@ def _is_server_firewall(file: InputFile, needs: NeedsCheck) -> bool:
 
 def _is_usual_copy(file: InputFile, needs: NeedsCheck, site: Site) -> bool:
     """Return whether a new node gets a file on which the existing nodes agree."""
-    path = _path_in_etc(file)
+    path = etc_path(file.member)
     if not path or file.member.host not in needs.new.running.keys() - needs.old.running.keys():
         return False
     peers = [
-        peer for peer in site.files if _path_in_etc(peer) == path and peer.member.host in needs.old.running
+        peer for peer in site.files if etc_path(peer.member) == path and peer.member.host in needs.old.running
     ]
     # A single file may contain the identity of its node, unless the whole cluster shares it.
-    is_common = len(peers) > 1 or path.startswith("pve/")
+    is_common = len(peers) > 1 or path.startswith("/etc/pve/")
     return is_common and {peer.digest for peer in peers} == {file.digest}
-
-
-def _path_in_etc(file: InputFile) -> str:
-    _, separator, path = (file.member.path or file.member.name).rpartition("/etc/")
-    return path if separator else ""

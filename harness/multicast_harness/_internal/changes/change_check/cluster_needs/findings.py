@@ -12,24 +12,28 @@ from multicast_harness._internal.changes.needs.end_state.host_behaviour import (
     tolerated_mtu_races,
 )
 from multicast_harness._internal.changes.needs.end_state.limits import limit_assumptions
-from multicast_harness._internal.changes.needs.end_state.results import subnet_routes
+from multicast_harness._internal.changes.needs.end_state.results import gateway_need, subnet_routes
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.base.likely_mistakes import correction_for
 from multicast_harness._internal.ingest.load import Site
 from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
+from ..losses import ReplacedGateway
 from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
 from .deliberate_moves import DeliberateMoves, Finding
 from .dependencies import LineDependencies
 from .evaluated_files import revise_files
 from .guests import GuestCheck
+from .host_services import service_findings
 from .migration import revise_migration
-from .node_settings import node_faults
-from .quorum_device import new_server_lines
+from .node_settings import node_faults, renamed_nodes
+from .quorum_device import lost_tolerance, new_server_lines
 from .stale_references import stale_references
 from .storage_servers import StorageCheck
 from .switch_guards import sufficient_limit_lines
+from .vxlan_zones import tunnel_findings
 
 
 def revise_with_needs(
@@ -50,6 +54,7 @@ def revise_with_needs(
     revised = list(DeliberateMoves(needs, sites, cluster_changes).revise(findings))
     revised = list(_revise_port_security(revised, needs))
     revised = list(_revise_mtu_races(revised, needs))
+    revised = [_with_gateway_code(finding, needs) for finding in revised]
     revised = [_with_correction(finding) for finding in revised]
     evaluated = new_server_lines(needs, cluster_changes) | _files_of_leaving_nodes(needs, sites[0])
     revised = [finding for finding in revised if _place(finding) not in evaluated]
@@ -58,6 +63,9 @@ def revise_with_needs(
     revised += GuestCheck(needs, *sites).findings()
     if options.simulates_networks:  # An intermediate state of a rollout may contain old addresses.
         revised += stale_references(needs, sites[1])
+    revised += service_findings(needs, *sites)
+    revised += tunnel_findings(needs, *sites)
+    revised += renamed_nodes(needs)
     revised += node_faults(needs)
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()
@@ -73,6 +81,7 @@ def revise_with_needs(
         revised = list(revise_files(revised, needs, *sites))
         revised = list(revise_migration(revised, needs, sites))
         revised += _outdated_copies(needs, *sites)
+        revised += lost_tolerance(needs)
         revised += needs.precautions()
         revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
@@ -128,6 +137,24 @@ def _revise_mtu_races(findings: Sequence[Finding], needs: NeedsCheck) -> Iterato
             ).out_of_scope()
         else:
             yield finding
+
+
+def _with_gateway_code(finding: Finding, needs: NeedsCheck) -> Finding:
+    """Let one code accept both a new gateway outside the input and the lines that select it."""
+    if not isinstance(finding, ReplacedGateway):
+        return finding
+    unknown = {
+        change.latest.name
+        for change in needs.comparison.changes
+        if change.before is None and not change.is_certain
+    }
+    for host in configured_nodes(needs.new):
+        if host.configuration and host.configuration.ledger.source == finding.host_file:
+            old_routes = needs.old.hosts.get(host.name, host).routes
+            added = {route.gateway for route in host.routes} - {route.gateway for route in old_routes}
+            if added and all(ip and gateway_need(ip).name in unknown for ip in added):
+                return replace(finding, code=AssumptionCode.GATEWAY_PLACEMENT)
+    return finding
 
 
 def _with_correction(finding: Finding) -> Finding:

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from ipaddress import IPv4Network
 from pathlib import PurePath
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.end_state.guest_vlans import (
     GUEST_VLANS,
@@ -13,6 +15,7 @@ from multicast_harness._internal.changes.needs.end_state.guest_vlans import (
     GuestReach,
     has_internal_name,
 )
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.changes.needs.switching import outer_tag
 from multicast_harness._internal.ingest.guest_files import (
@@ -96,6 +99,17 @@ class _Network:
             reach = self.reach(device, node)
             vlans.update(device.tags if reach is None else [each.vlan for each in reach.segments])
         return tuple(sorted(vlans))
+
+    def node_segments(self, subnet: IPv4Network) -> set[Segment | None]:
+        """Return the segments that the nodes' addresses in a subnet are known to enter."""
+        tracer = Assessment(self.paths.state).tracer
+        segments: set[Segment | None] = set()
+        for host in configured_nodes(self.state):
+            for interface, address in host.addresses:
+                entry = tracer.entrance(host, interface)
+                if address.network == subnet and not entry.is_guess:
+                    segments.update(entry.segments)
+        return segments
 
     def is_multihomed(self, device: GuestDevice) -> bool:
         """Return whether the guest of a device is in another network too."""
@@ -316,6 +330,7 @@ class GuestCheck:
         routers = {
             each.segment for each in state.switching.vlan_interfaces if address.ip in each.address.network
         }
+        routers = routers or self._new.node_segments(address.network)
         if routers and routers.isdisjoint(state.switching.domain(reach.segments)):
             yield f"its subnet {address.network} is in another VLAN"
 

@@ -3,13 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
+from ipaddress import IPv4Address
 
+from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
 from multicast_harness._internal.changes.needs.state import parse_address
 from multicast_harness._internal.ingest.site_network.hosts import Host
+from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet
 from multicast_harness._internal.site.host_settings.defaults import resolve_bond
-from ..line_diff import FaultyLine
+from multicast_harness._internal.site.names import match_device_name
+from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
+
+_LOCALHOST = IPv4Address("127.0.0.1")
+_LOCAL_SERVICE = 85
+"""The port of pvedaemon, which stands for all services that listen only on the loopback interface."""
 
 
 def node_faults(needs: NeedsCheck) -> Iterator[FaultyLine]:
@@ -21,8 +31,44 @@ def node_faults(needs: NeedsCheck) -> Iterator[FaultyLine]:
         problems = [problem for problem in _bond_problems(host) if problem not in known]
         if host.name not in needs.old.running:
             problems += _name_problems(host)
+        elif _loses_loopback(needs, host.name):
+            problems.append(f"the firewall of {host.name} no longer accepts local connections through lo")
         for problem in problems:
             yield FaultyLine(file=host.configuration.ledger.source, reason=problem)
+
+
+def renamed_nodes(needs: NeedsCheck) -> Iterator[Unverified]:
+    """Yield the members whose host name stops matching the node list, which Proxmox VE requires."""
+    for host in configured_nodes(needs.new):
+        assert host.configuration is not None
+        name, old_name = host.device.host, needs.old.hosts.get(host.name, host).device.host
+        if (
+            name
+            and old_name
+            and match_device_name(old_name, [host.name])
+            and not match_device_name(name, [host.name])
+        ):
+            kind = FaultyLine if needs.new.setting.is_proxmox else Unverified
+            reason = f"{host.name} is renamed to {name}, but keeps its name in the node list"
+            yield kind(file=host.configuration.ledger.source, reason=reason)
+
+
+def _loses_loopback(needs: NeedsCheck, node: str) -> bool:
+    """Return whether a firewall loses its exception for the loopback interface."""
+    old, new = needs.old.firewall(node), needs.new.firewall(node)
+    if old is None or new is None:
+        return False
+    local = Packet(
+        protocol=TCP,
+        source=_LOCALHOST,
+        destination=_LOCALHOST,
+        source_port=CLIENT_PORT,
+        destination_port=_LOCAL_SERVICE,
+        interface="lo",
+    )
+    remote = replace(local, source=REMOTE_SERVER, interface="other")
+    had_exception = old.decide(Direction.IN, local).passes and not old.decide(Direction.IN, remote).passes
+    return bool(had_exception) and new.decide(Direction.IN, local).passes is False
 
 
 def _bond_problems(host: Host) -> Iterator[str]:

@@ -1,8 +1,8 @@
-"""Recognise a new quorum device whose server the input shows."""
+"""Evaluate the changes to the votes that the simulation of single failures does not cover."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.state import parse_address
@@ -10,7 +10,9 @@ from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
 from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.corosync_keys import HEADER
 from multicast_harness._internal.site.neighbours import discover_links
+from ..blame import Culprit
 from ..line_diff import SettingChange
+from ..losses import LostTolerance
 from ..needs_check import NeedsCheck
 
 _SERVER_KEYS = frozenset(
@@ -24,18 +26,47 @@ _SERVER_KEYS = frozenset(
 
 
 def new_server_lines(needs: NeedsCheck, changes: Sequence[SettingChange]) -> set[tuple[str, int]]:
-    """Return the lines that add or move a known, reachable qnetd. The simulation evaluates its votes."""
-    old, new, need = needs.old.config, needs.new.config, needs.after.needs.get("qdevice")
-    if new.quorum.device is None or len(old.nodes) != len(new.nodes):
-        return set()
-    if need is None or need.health is not Health.HEALTHY or not _is_known(needs, new.quorum.device.host):
-        return set()
-    keys = _SERVER_KEYS if old.quorum.device is None else {("quorum.device.net", "host")}
+    """Return the lines that add or move a known, reachable qnetd, or that remove an unneeded qnetd."""
+    keys = _evaluated_keys(needs)
     lines = set()
     for change in changes:
         if change.setting.is_used and clause_key(change.setting.clause) in keys:
             lines.add((change.setting.file, change.setting.line.number))
     return lines
+
+
+def _evaluated_keys(needs: NeedsCheck) -> Collection[tuple[str, str]]:
+    old, new, need = needs.old.config, needs.new.config, needs.after.needs.get("qdevice")
+    device = new.quorum.device
+    if device is not None and (
+        need is None or need.health is not Health.HEALTHY or not _is_known(needs, device.host)
+    ):
+        return ()
+    if len(old.nodes) == len(new.nodes):  # The simulation evaluates the votes.
+        if device is None:
+            return ()
+        return _SERVER_KEYS if old.quorum.device is None else {("quorum.device.net", "host")}
+    if any(node.votes != 1 for node in new.nodes) or new.two_node or new.expected_votes:
+        return ()
+    if device is None:
+        is_usual = len(new.nodes) % 2 == 1
+    else:
+        is_usual = len(new.nodes) % 2 == 0 and device.algorithm == "ffsplit" and device.votes == 1
+    return _SERVER_KEYS | {("quorum.device", "votes")} if is_usual else ()
+
+
+def lost_tolerance(needs: NeedsCheck) -> Iterator[LostTolerance]:
+    """Yield a loss of redundancy if a cluster shrinks to two nodes that both need each other's vote."""
+    old, new = needs.old.config, needs.new.config
+    has_tie_breaker = new.two_node or new.qdevice or new.quorum.auto_tie_breaker
+    if len(old.nodes) > len(new.nodes) == 2 and not has_tie_breaker:
+        yield LostTolerance(
+            device="cluster",
+            port="votes",
+            reason="without two_node or a quorum device, the failure of one of the two nodes ends quorum",
+            responsible=(Culprit(file=needs.source, line=0, change=""),),
+            is_lost_redundancy=True,
+        )
 
 
 def _is_known(needs: NeedsCheck, server: str) -> bool:

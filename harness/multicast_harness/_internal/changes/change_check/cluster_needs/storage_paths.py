@@ -16,6 +16,7 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.hosts import NextHop
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.link_rules import Segment
 from ..needs_check import NeedsCheck
 
 
@@ -74,6 +75,19 @@ def blocking_firewalls(state: SiteState, connection: Connection) -> dict[str, bo
         if results != {True}:
             blocking[host] = False in results
     return blocking
+
+
+def routed_segments(state: SiteState, gateway: Address, server: Address) -> list[Segment]:
+    """Return the segments in which a gateway without VRFs reaches an unknown server directly."""
+    owners, segments = state.switching.address_owners, []
+    if server in owners or state.owner_of(server):
+        return []
+    for name, own, segment in state.switching.vlan_interfaces:
+        is_host = server in own.network and server not in {own.network[0], own.network[-1]}
+        vrfs = {each.vrf for each in state.switches[name].device.routed.values() if each.vlan}
+        if segment is not None and is_host and name in owners.get(gateway, ()) and len(vrfs) == 1:
+            segments.append(segment)
+    return segments if EdgePorts(state).reached_from(segments) else []
 
 
 def filter_health(assessment: Assessment, connection: Connection) -> Health:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Network, IPv6Network
@@ -24,12 +24,13 @@ from multicast_harness._internal.ingest.storage_files import (
 )
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .nfs_exports import permits_mount
 from .stale_references import RemovedAddresses
-from .storage_paths import blocking_firewalls, filter_health, lost_path, may_lose_any_server
+from .storage_paths import blocking_firewalls, filter_health, lost_path, may_lose_any_server, routed_segments
 
 _Finding = Unverified | Assumption
 
@@ -163,6 +164,12 @@ class StorageCheck:
         elif hop is None or not subnets:
             if _is_in_unrouted_subnet(state, address) and not host.has_unknown_address and hop is not None:
                 yield _fault(server, node, "it is not in the server's subnet, which has no known router")
+            elif (
+                not is_in_use
+                and hop is not None
+                and (segments := routed_segments(state, hop.address, address))
+            ):
+                yield self._server_behind(server, node, hop.interface, segments)
             elif not is_in_use or any(_is_on_link(state, peer, address) for peer in state.running):
                 yield _doubt(server, f"{node} needs a router to reach the storage server {server.host}")
         elif address in state.switching.address_owners:
@@ -183,8 +190,14 @@ class StorageCheck:
             or any(each.switch not in state.switches for each in entry.segments)
         ):
             return _doubt(server, f"the input does not show the network of the storage server {server.host}")
-        edges = EdgePorts(state)
-        reached = edges.reached_from(entry.segments)
+        return self._server_behind(server, node, interface, entry.segments)
+
+    def _server_behind(
+        self, server: StorageServer, node: str, interface: str, segments: Iterable[Segment]
+    ) -> _Finding:
+        """Require a port that is described as storage in the broadcast domain of a new server."""
+        edges = EdgePorts(self._needs.new)
+        reached = edges.reached_from(segments)
         if not reached:
             return _fault(server, node, f"{interface} reaches no port that may lead to it")
         if edges.to_storage(reached):

@@ -38,7 +38,7 @@ from ..host_ports import HostPorts
 from ..inputs.snapshot_files import UNNAMED_HOST
 from ..inventory import Inventory, names_any
 from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
-from ..losses import ConnectivityLoss, MovedGateway
+from ..losses import ConnectivityLoss, MovedGateway, ReplacedGateway
 from ..pairing import DevicePair
 from ..site import switch_pairs
 from ..switches.link_aggregation import VPC_PLATFORM
@@ -51,6 +51,7 @@ from .name_resolution import name_findings
 from .proxmox_firewall import proxmox_firewall_findings
 from .proxmox_inputs import Finding, proxmox_files
 from .proxmox_sdn import sdn_findings, vnet_vlans
+from .routes import route_terms
 from .setting_effects import REMEDIES
 from .state import HostComparison
 from .validation import changed_tool_doubts, new_invalid_options
@@ -262,7 +263,8 @@ class _HostChange:
         """Yield the differences in the host's state, and the ``changes`` that the state does not reflect."""
         comparison = HostComparison(self._pair.old, self._pair.new, site)
         for difference in dict.fromkeys(comparison.differences()):
-            yield from self._report(difference, site)
+            for reported in self._report(difference, site):
+                yield self._as_replaced_gateway(reported) if difference.subject == "routes" else reported
 
         for doubt in changed_tool_doubts(self._pair.old.device, self._pair.new.device):
             yield Unverified(file=str(self._new.path), reason=doubt.reason, code=doubt.code, needs_input=True)
@@ -281,7 +283,20 @@ class _HostChange:
             finding = self._line_finding(change, changes, is_routed=is_routed)
             if keeps_routers and isinstance(finding, Unverified) and self._sets_stored_gateway(change):
                 finding = MovedGateway(**asdict(finding), host_file=self._pair.new.ledger.source)
+            elif self._sets_stored_gateway(change):
+                finding = self._as_replaced_gateway(finding)
             yield finding
+
+    def _as_replaced_gateway(self, finding: Finding) -> Finding:
+        """Mark a doubt about the routes if they keep everything but their gateways."""
+        old, new = self._pair.old, self._pair.new
+        old_routes = [(route.destination, route.metric) for route in old.device.routes]
+        new_routes = [(route.destination, route.metric) for route in new.device.routes]
+        removed = {term.rpartition(" ")[2] for term in route_terms(old) - route_terms(new)}
+        gateways = {str(route.gateway) for route in old.device.routes}
+        if type(finding) is Unverified and old_routes == new_routes and removed <= gateways:
+            return ReplacedGateway(**asdict(finding), host_file=new.ledger.source)
+        return finding
 
     def _removes_recorded_address(self, change: SettingChange, site: Surroundings) -> bool:
         """Return whether a removed line lacks a prefix length, but an archive confirms the compared state."""

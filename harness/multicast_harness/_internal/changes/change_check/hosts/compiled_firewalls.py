@@ -54,7 +54,7 @@ def changed_rules(
     """Compare the compiled rules like those of any other firewall, and name the lines behind them."""
     if not new.is_enabled:
         return
-    yield from _changed_settings(old, new)
+    yield from _changed_settings(name, old, new)
     reported = _ReportedLines()
     for ip_version in TOOLS:
         # Each listing is named after its kind of change, so that a finding shows which version it refers to.
@@ -104,7 +104,7 @@ class _ReportedLines:
         return new_lines
 
 
-def _changed_settings(old: CompiledFirewall, new: CompiledFirewall) -> Iterator[Unverified]:
+def _changed_settings(name: str, old: CompiledFirewall, new: CompiledFirewall) -> Iterator[Unverified]:
     """Yield the changed settings that are not compiled into rules. Lifting a restriction is harmless."""
     for key, setting in (old.settings | new.settings).items():
         if key in new.settings:
@@ -114,9 +114,19 @@ def _changed_settings(old: CompiledFirewall, new: CompiledFirewall) -> Iterator[
         else:
             side = "removed"
             is_harmless = setting.only_restricts
-        if not is_harmless:
+        if not is_harmless and not _raises_limit(key, old, new):
             culprit = responsible_line(setting.origins, side, old, new)
-            yield unverified_change(culprit, f"the effect of {key} is not evaluated")
+            doubt = unverified_change(culprit, f"the effect of {key} is not evaluated")
+            # The default filters of a guest are a part of the decision to turn its firewall on.
+            is_default = not old.is_enabled and not setting.origins
+            yield PossibleDrop(**asdict(doubt), host=name) if is_default else doubt
+
+
+def _raises_limit(key: str, old: CompiledFirewall, new: CompiledFirewall) -> bool:
+    if key != "nf_conntrack_max" or key not in old.settings or key not in new.settings:
+        return False
+    before, after = old.settings[key].value, new.settings[key].value
+    return before.isdecimal() and after.isdecimal() and float(after) > float(before)
 
 
 def _source_lines(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import asdict, replace
 from functools import cached_property
 from ipaddress import ip_address
 from pathlib import PurePath
@@ -41,7 +41,7 @@ from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.firewall import IP_TOOLS, ListedRule, Table
 from ..blame import Culprit
 from ..line_diff import CLUSTER_ONLY, Unverified
-from ..losses import ConnectivityLoss
+from ..losses import ConnectivityLoss, PossibleDrop
 from ..switches.service_ports import CLIENT_PORTS, CLUSTER_TCP_PORTS, CLUSTER_UDP_PORTS
 from .corosync_ports import non_member_traffic
 
@@ -54,6 +54,9 @@ _INVALID = "the node is assumed to need no incoming packets that belong to no va
 _OUTBOUND = (
     "the firewall drops outgoing or forwarded TCP connections, which fencing, storage or guests may need"
 )
+_OTHER_OUTBOUND = "the firewall drops outgoing TCP connections, which an application may need"
+_FENCING_PORTS = (22, 23, 80, 443, 623, 1229, 3128, 8006, 8080, 8443)
+"""The usual TCP ports of fence devices, hypervisors and the proxies that lead to them."""
 _UNKNOWN_EFFECT = "the rule may affect traffic that is not simulated"
 
 
@@ -180,6 +183,10 @@ def firewall_findings(
     for place, traffic in _harmful_lines(old, new, exemptions):
         if traffic is None:
             yield place
+        elif traffic.exemption is not None and traffic.exemption.text == _OTHER_OUTBOUND:
+            yield PossibleDrop(
+                **asdict(replace(place, reason=_OTHER_OUTBOUND)), host=_host_name((*new, *old))
+            )
         elif traffic.exemption is not None:
             yield _exempted(place, traffic.exemption.text)
         elif traffic.is_ordinary:
@@ -188,10 +195,13 @@ def firewall_findings(
             yield replace(place, reason=traffic.reason)
 
     for example, culprits in culprits_by_example.items():
-        first_listing = new[0] if new else old[0]
-        host = first_listing.host or PurePath(first_listing.source).name
+        host = _host_name((*new, *old))
         reason = f"the firewall of {host} no longer accepts {example}"
         yield ConnectivityLoss(device=host, port="firewall", reason=reason, responsible=tuple(culprits))
+
+
+def _host_name(listings: Sequence[HostRules]) -> str:
+    return listings[0].host or PurePath(listings[0].source).name
 
 
 def _harmful_lines(
@@ -424,7 +434,12 @@ def _unneeded_tcp(nodes: Sequence[str]) -> list[FirewallRule]:
         node_addresses = [int(ip_address(node)) for node in nodes]
         from_outside = exactly(Field.SOURCE, *node_addresses, negated=True)
         matches.append((tcp, from_outside, exactly(Field.DESTINATION_PORT, *_LOGIN_PORTS)))
-    outbound = [FirewallRule(text=_OUTBOUND, conditions=(*match, _outbound())) for match in matches]
+    is_received = NameCondition(field=Field.IN_INTERFACE, names=("",), negated=True)
+    forwarded = (is_received, replace(is_received, field=Field.OUT_INTERFACE))
+    fencing = replace(_other_services(_FENCING_PORTS), negated=False)
+    critical = AnyOf(options=(forwarded, (fencing,)))
+    outbound = [FirewallRule(text=_OUTBOUND, conditions=(*match, _outbound(), critical)) for match in matches]
+    outbound += [FirewallRule(text=_OTHER_OUTBOUND, conditions=(*match, _outbound())) for match in matches]
     any_direction = [FirewallRule(text=_NOT_CHECKED, conditions=match) for match in matches]
     # A comparison reports the first exemption that applies to any of the dropped packets.
     return outbound + any_direction

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping
+from typing import NamedTuple
 
 from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
     SdnFile,
@@ -88,6 +89,35 @@ def vnet_devices(site: Site, nodes: Collection[str]) -> Iterator[GuestDevice]:
                     name=vnet.name,
                     options={},
                 )
+
+
+class VxlanZone(NamedTuple):
+    """The tunnels of a zone. ``mtu`` is 0 if Proxmox VE derives it from the interfaces."""
+
+    title: Culprit
+    peers: list[str]
+    nodes: list[str]
+    port: int
+    mtu: int
+
+
+def vxlan_zones(site: Site) -> dict[str, VxlanZone]:
+    """Return the VXLAN zones by their names."""
+    zones = {}
+    for section in _sections(_parse(proxmox_files(site))):
+        if section.kind == "vxlan":
+            zones[section.name] = VxlanZone(
+                title=culprit_at(section.title, ""),
+                peers=re.split(r"[,;\s]+", section.value("peers")),
+                nodes=re.findall(r"[^,;\s]+", section.value("nodes")),
+                port=_number(section.value("vxlan-port")) or 4789,
+                mtu=_number(section.value("mtu")),
+            )
+    return zones
+
+
+def _number(text: str) -> int:
+    return int(text) if re.fullmatch(r"\d{1,5}", text) else 0
 
 
 def vnet_vlans(site: Site) -> set[tuple[str, int]]:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
 from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.read import Configuration
+from multicast_harness._internal.ingest.configs.statement_values import minimum_links
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans
 from ..host_ports import HostPorts
@@ -21,10 +21,6 @@ from .change import SwitchChange
 from .fabric import JUMBO, End, is_enabled
 from .spanning_tree import statements
 
-_MIN_LINKS = re.compile(
-    r"(?:min(?:imum)?[ -](?:links?|bundle|active\S*)|least active-linknumber|selected-port minimum)[ =](\d+)"
-)
-"""Matches the unstored statements that take a LAG down if it has too few members."""
 VPC_PLATFORM = "cisco-nxos"
 """The platform that suspends an MLAG whose MTUs differ, and whose peer link always carries jumbo frames."""
 
@@ -121,9 +117,7 @@ class LagChanges:
         for clause, subjects in statements(self._switches[name].pair.new):
             if subjects and lag not in subjects:
                 continue  # The statement configures another interface.
-            match = _MIN_LINKS.search(clause.text)
-            if match is not None:
-                needed = max(needed, int(match[1]))
+            needed = max(needed, minimum_links(clause) or 1)
         return needed
 
     def _working_peer(self, end: End) -> End | None:
@@ -337,11 +331,11 @@ def minimum_links_rejections(pairs: Iterable[DevicePair]) -> Iterator[Rejection]
     for pair in pairs:
         for change in pair.changes:
             setting = change.setting
-            match = _MIN_LINKS.search(setting.clause.text)
-            if match is None or change.kind != "added" or is_negated(setting.clause):
+            minimum = minimum_links(setting.clause)
+            if minimum is None or change.kind != "added" or is_negated(setting.clause):
                 continue
             for lag in filter(None, map(pair.new.device.lags.get, setting.subjects)):
                 # Some platforms count the members on both peers of an MLAG.
-                if not lag.mlag and not lag.is_down and int(match[1]) > len(lag.members) > 0:
-                    reason = f"{lag.name} needs {match[1]} links, but has only {len(lag.members)}"
+                if not lag.mlag and not lag.is_down and minimum > len(lag.members) > 0:
+                    reason = f"{lag.name} needs {minimum} links, but has only {len(lag.members)}"
                     yield Rejection.at("Link aggregation", reason, setting.file, setting.line.number)

@@ -2,24 +2,19 @@
 
 from __future__ import annotations
 
-import re
 from contextlib import suppress
 from functools import cached_property
 from ipaddress import IPv4Network
 
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
+from multicast_harness._internal.ingest.configs.statement_values import (
+    is_pool_subnet,
+    served_interface,
+    served_subnet,
+)
 from multicast_harness._internal.site.devices import RoutedInterface
 from ..line_diff import SettingChange
 from .change import SwitchChange
-
-_PER_INTERFACE = re.compile(
-    r"(?:protocols|forwarding-options|routing-instances|system services|router"
-    r"|/ip dhcp-(?:server|relay)|/ipv6 nd)"
-    r"(?: \S+)*? (?:passive-)?interface[ =](\S+)"
-)
-_PER_SUBNET = re.compile(
-    r"(?:router|ip dhcp pool|/ip dhcp-server) .*\bnetwork (?:.*\baddress=)?([\d.]+)(?:/| mask | )([\d.]+)"
-)
 
 
 class RetiredNetworks:
@@ -36,13 +31,12 @@ class RetiredNetworks:
         if change.kind != "removed" or not self._interfaces:
             return False
         clause = change.setting.clause
-        if match := _PER_INTERFACE.match(str(clause)):
-            return any(interface.name.lower() == match[1].lower() for interface in self._interfaces)
+        if name := served_interface(clause):
+            return any(interface.name.lower() == name.lower() for interface in self._interfaces)
         return self._names_subnet(clause) or (clause.context or (clause.text,)) in self._pools
 
     def _names_subnet(self, clause: Clause) -> bool:
-        match = _PER_SUBNET.match(str(clause))
-        subnet = _subnet(f"{match[1]}/{match[2]}") if match else None
+        subnet = _subnet(served_subnet(clause))
         return subnet is not None and any(_subnet(each.address) == subnet for each in self._interfaces)
 
     @cached_property
@@ -52,7 +46,7 @@ class RetiredNetworks:
         is_retired: dict[tuple[str, ...], bool] = {}
         for line in ledger.lines:
             for clause in ledger.clauses(line):
-                if str(clause).startswith("ip dhcp pool ") and clause.text.startswith("network "):
+                if is_pool_subnet(clause):
                     is_retired[clause.context] = is_retired.get(clause.context, True) and self._names_subnet(
                         clause
                     )

@@ -84,6 +84,19 @@ class GuestPaths:
         has_router = any(interface.segment in domain for interface in switching.vlan_interfaces)
         return has_router or bool(self.edges.reached_from(segments))
 
+    def missing_link(self, vlan: int) -> str:
+        """Describe a link between the nodes' switches that isolates a VLAN, or return an empty string."""
+        segments: set[Segment] = set()
+        for reach in self.by_node(vlan).values():
+            segments |= reach.segments
+        for segment in sorted(segments):
+            if self.has_exit([segment]):
+                continue
+            for other in sorted(segments - self.state.switching.domain([segment])):
+                if any(link.switches == {segment.switch, other.switch} for link in self.state.setting.links):
+                    return f"no link carries VLAN {vlan} between {segment.switch} and {other.switch}"
+        return ""
+
     def tagged_uplink(self) -> str:
         """Return the title of a described uplink that tags a VLAN of the hosts, or an empty string."""
         segments: list[Segment] = []
@@ -108,6 +121,8 @@ class GuestVlans:
             before, after = self._old.by_node(vlan), self._new.by_node(vlan)
             is_new = not any(reach.segments for reach in before.values())
             faults = [self._fault(node, vlan, before, after) for node in after]
+            if not self._old.missing_link(vlan):
+                faults.append(self._new.missing_link(vlan))
             if fault := next(filter(None, faults), ""):
                 yield vlan, ConnectionOutcome(Health.BROKEN, fault)
             elif is_new:
@@ -173,18 +188,11 @@ class GuestVlans:
         return bool(reach.dropping_ports) and vlan in _listed_vlans(self._new.state.hosts[node])
 
     def _new_vlan_outcome(self, vlan: int, reaches: dict[str, GuestReach]) -> ConnectionOutcome:
-        """Evaluate the links between the switches, and the uplinks, of a VLAN that no guest had in OLD."""
+        """Evaluate the uplinks of a VLAN that no guest had in OLD."""
         paths, state = self._new, self._new.state
         segments: set[Segment] = set()
         for reach in reaches.values():
             segments |= reach.segments
-        for segment in sorted(segments):
-            if paths.has_exit([segment]):
-                continue
-            for other in sorted(segments - state.switching.domain([segment])):
-                if any(link.switches == {segment.switch, other.switch} for link in state.setting.links):
-                    reason = f"no link carries VLAN {vlan} between {segment.switch} and {other.switch}"
-                    return ConnectionOutcome(Health.BROKEN, reason)
         is_on_all_nodes = bool(segments) and all(reach.segments for reach in reaches.values())
         if not is_on_all_nodes or paths.has_exit(segments) or _is_internal(state, vlan):
             return ConnectionOutcome()

@@ -148,7 +148,11 @@ class Subnets:
             if own.value.ip in {connection.source, connection.destination}
         ]
         for own, other in permutations(ends, 2):
-            if other.ip not in own.network and own.network.num_addresses > 1:
+            # A host prefix is meant to be routed, unless the address had its peer's subnet in OLD.
+            was_on_link = any(
+                old.ip == own.ip and other.ip in old.network for _, (_, old) in self._before._addresses
+            )
+            if other.ip not in own.network and (own.network.num_addresses > 1 or was_on_link):
                 return ConnectionOutcome(Health.BROKEN, f"the subnet of {own} excludes its peer {other}")
         return outcome
 

@@ -50,11 +50,16 @@ def parse_ceph(source: str, lines: Iterable[str], addresses: Mapping[str, str]) 
     return _Parser(source, addresses).parse(_settings(lines))
 
 
-def network_digest(lines: Iterable[str]) -> str:
-    """Return a digest of the settings in a ceph.conf, except for those that cannot affect the network."""
+def network_digest(lines: Iterable[str], *, with_addresses: bool = True) -> str:
+    """Return a digest of the settings in a ceph.conf, except for those that cannot affect the network.
+
+    Without ``with_addresses``, the digest also omits the monitors and the cluster network.
+    """
     relevant = []
     for section, key, value, _ in _settings(lines):
-        if not _WITHOUT_NETWORK_EFFECT.fullmatch(key):
+        is_address = section == "global" and key in {"mon_host", "cluster_network"}
+        is_address |= section.startswith("mon.") and key in {"public_addr", "mon_addr", "host"}
+        if not _WITHOUT_NETWORK_EFFECT.fullmatch(key) and (with_addresses or not is_address):
             relevant.append((section, key, value.replace(",", " ").split()))
     return hashlib.sha256(ascii(sorted(relevant)).encode()).hexdigest()
 

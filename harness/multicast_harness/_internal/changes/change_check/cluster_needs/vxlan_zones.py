@@ -1,0 +1,56 @@
+"""Trace the tunnels of the VXLAN zones of Proxmox VE between the nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import permutations
+
+from multicast_harness._internal.changes.needs.assessment import Assessment, severity
+from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.changes.needs.state import parse_address
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from ..hosts.proxmox_sdn import VxlanZone, vxlan_zones
+from ..line_diff import FaultyLine, Unverified
+from ..needs_check import NeedsCheck
+
+_OVERHEAD = 50
+
+
+def tunnel_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverified]:
+    """Yield the new zones whose tunnels do not work, and the existing zones that get worse."""
+    old_zones = vxlan_zones(old)
+    for name, zone in vxlan_zones(new).items():
+        before = _outcome(needs.before, old_zones[name]) if name in old_zones else ConnectionOutcome()
+        after = _outcome(needs.after, zone)
+        if after.health.rank > max(before.health.rank, Health.DEGRADED.rank):
+            kind = FaultyLine if after.health is Health.BROKEN and not after.is_guess else Unverified
+            reason = f"the VXLAN zone {name} is {after.health}: {after.reason}"
+            yield kind(file=zone.title.file, line=zone.title.line, reason=reason, needs_input=True)
+
+
+def _outcome(assessment: Assessment, zone: VxlanZone) -> ConnectionOutcome:
+    state = assessment.state
+    owners = {address: state.owner_of(address) for address in map(parse_address, zone.peers) if address}
+    ends = [(node, address) for address, node in owners.items() if node and node in state.running]
+    outcomes = [ConnectionOutcome()]
+    for host in configured_nodes(state):
+        if host.name not in owners.values() and (not zone.nodes or host.name in zone.nodes):
+            reason = f"its peers include no address of {host.name}"
+            outcomes.append(ConnectionOutcome(Health.UNKNOWN, reason))
+    for (sender, source), (receiver, destination) in permutations(ends, 2):
+        tunnel = Connection(
+            sender=sender,
+            receiver=receiver,
+            source=source,
+            destination=destination,
+            protocol=UDP,
+            port=zone.port,
+        )
+        outcome = assessment.outcome(tunnel)
+        outcomes.append(outcome)
+        if 0 < outcome.mtu < zone.mtu + _OVERHEAD:
+            reason = f"its packets need an MTU of {zone.mtu + _OVERHEAD}, but the path has {outcome.mtu}"
+            outcomes.append(ConnectionOutcome(Health.UNKNOWN, reason))
+    return max(outcomes, key=severity)

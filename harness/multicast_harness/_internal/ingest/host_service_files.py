@@ -1,0 +1,124 @@
+"""Read a host's DNS and NTP servers, and recognise the kernel settings that only tune it."""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+from ..site.scripts.startup_lines import is_sysctl_file
+from .bundles import Member
+from .service_inputs import read_text
+
+DNS_PORT, NTP_PORT = 53, 123
+_MAX_RESOLVERS = 3
+_NTP_FILE = re.compile(
+    r"/etc/(?:(?:chrony/)?chrony\.conf|chrony/(?:sources\.d/[^/]+\.sources|conf\.d/[^/]+\.conf)|(?:ntpsec/)?ntp\.conf)"
+)
+_NTP_SERVER = re.compile(
+    r"(?:server|pool|peer) ([\w.:-]+)(?: (?:iburst|prefer|(?:minpoll|maxpoll|maxsources) \d+))*"
+)
+_NTP_TUNING = re.compile(r"(?:driftfile|logdir|leapsectz|maxupdateskew) \S+|rtcsync|makestep [\d.]+ \d+")
+_RESOLVER = re.compile(r"nameserver (\S+)")
+_RESOLVER_TUNING = re.compile(
+    r"(?:search|domain) .+|options(?: (?:rotate|edns0|(?:timeout|attempts):[1-5]))+"
+)
+_LIMITS = {
+    r"net\.core\.[rw]mem_(?:max|default)": (212_992,),
+    r"net\.core\.somaxconn": (1024,),
+    r"net\.core\.netdev_max_backlog": (1000,),
+    r"net\.ipv4\.tcp_[rw]mem": (4096, 16_384, 4_194_304),
+    r"net\.ipv4\.tcp_max_syn_backlog": (1024,),
+    r"net\.ipv[46]\.neigh\.default\.gc_thresh[123]": (1024,),
+    r"net\.(?:netfilter\.)?nf_conntrack_max": (262_144,),
+    r"fs\.inotify\.max_\w+": (128,),
+    r"fs\.(?:aio-max-nr|file-max)|kernel\.pid_max|vm\.max_map_count": (65_536,),
+}
+"""The limits that may be raised, with the smallest values that count as sufficient."""
+_HARMLESS_ASSIGNMENT = re.compile(
+    r"vm\.(?:swappiness|vfs_cache_pressure|dirty_(?:background_)?ratio)=\d{1,3}"
+    r"|kernel\.(?:dmesg|kptr)_restrict=[012]"
+    r"|net\.ipv4\.tcp_(?:syncookies|mtu_probing|sack|window_scaling|timestamps)=1"
+    r"|net\.ipv4\.(?:tcp_slow_start_after_idle|conf\.\w+\.log_martians)=[01]"
+    r"|net\.ipv4\.tcp_congestion_control=(?:bbr|cubic)"
+    r"|net\.ipv4\.tcp_(?:keepalive_time|fin_timeout)=[1-9]\d+"
+    r"|net\.ipv[46]\.conf\.\w+\.(?:accept_source_route|accept_redirects|send_redirects)=0"
+    r"|net\.ipv[46]\.ip_nonlocal_bind=1"
+    r"|net\.core\.default_qdisc=fq(?:_codel)?"
+)
+
+
+class ServerList(NamedTuple):
+    """The servers in a file, its search domains, and the lines whose effect is unknown."""
+
+    servers: list[str]
+    domains: list[str]
+    unknown: list[str]
+
+
+def etc_path(member: Member) -> str:
+    """Return the path of a file on its host, or an empty string if it is not below /etc."""
+    _, separator, path = (member.path or member.name).rpartition("/etc/")
+    return separator + path if separator else ""
+
+
+def service_port(member: Member) -> int:
+    """Return the UDP port of the servers that a file lists, or 0 for any other file."""
+    if etc_path(member) == "/etc/resolv.conf":
+        return DNS_PORT
+    return NTP_PORT if _NTP_FILE.fullmatch(etc_path(member)) else 0
+
+
+def read_server_list(member: Member | None) -> ServerList:
+    """Parse resolv.conf, or a file of chrony or ntpd. A missing file has no servers."""
+    parsed = ServerList([], [], [])
+    is_dns = member is not None and service_port(member) == DNS_PORT
+    server, tuning = (_RESOLVER, _RESOLVER_TUNING) if is_dns else (_NTP_SERVER, _NTP_TUNING)
+    for line in _statements(member):
+        match = server.fullmatch(line)
+        if match and not (is_dns and len(parsed.servers) == _MAX_RESOLVERS):
+            parsed.servers.append(match[1].lower())
+        elif not tuning.fullmatch(line):
+            parsed.unknown.append(line)
+        elif line.startswith(("search ", "domain ")):
+            parsed.domains[:] = line.split()[1:]
+    return parsed
+
+
+def only_tunes_kernel(old: Member | None, new: Member) -> bool:
+    """Return whether a sysctl file only raises limits, or gains settings that cannot drop traffic."""
+    if not is_sysctl_file(etc_path(new)):
+        return False
+    before, after = _assignments(old), _assignments(new)
+    for key, _ in before.items() ^ after.items():
+        value = after.get(key, "")
+        if not _HARMLESS_ASSIGNMENT.fullmatch(f"{key}={value}") and not _raises_limit(
+            key, before.get(key, ""), value
+        ):
+            return False
+    return True
+
+
+def _raises_limit(key: str, old: str, new: str) -> bool:
+    for pattern, minimums in _LIMITS.items():
+        if re.fullmatch(pattern, key):
+            values = _numbers(new)
+            pairs = [*zip(values, minimums, strict=False), *zip(values, _numbers(old), strict=False)]
+            return len(values) == len(minimums) and all(value >= minimum for value, minimum in pairs)
+    return False
+
+
+def _numbers(text: str) -> list[int]:
+    return list(map(int, text.split())) if re.fullmatch(r"[\d ]{1,40}", text) else []
+
+
+def _assignments(member: Member | None) -> dict[str, str]:
+    values = {}
+    for line in _statements(member):
+        key, _, value = line.partition("=")
+        values[key.strip()] = value.strip()
+    return values
+
+
+def _statements(member: Member | None) -> list[str]:
+    lines = [" ".join(line.split()) for line in read_text(member).split("\n")] if member else []
+    return [line for line in lines if line and not line.startswith(("#", ";"))]
