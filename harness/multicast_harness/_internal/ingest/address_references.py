@@ -16,11 +16,14 @@ _IPV4 = r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\d)"
 _IPV6 = r"(?<![\w:])[\da-f]{4}(?::[\da-f]{0,4}){2,7}(?![\w:.])"
 _ADDRESS = re.compile(f"{_IPV4}|{_IPV6}", re.IGNORECASE)
 _COMMENT = re.compile(r"^\s*(?:!|description |remark ).*|(?:^|\s)#.*")
+_SECURE_MIGRATION = re.compile(
+    r"migration:\s*(?:(?:type=)?secure,network=([\d./]+)|network=([\d./]+),(?:type=)?secure)\s*"
+)
+_MIGRATION_NETWORK = re.compile(r"^migration:.*\bnetwork=([\d./]+)", re.MULTILINE)
 _UNRELATED_OPTION = re.compile(
     r"(?:keyboard|language|console|email_from|description|tag-style|bwlimit|max_workers|next-id):"
     r"|ha: *shutdown_policy=(?:migrate|conditional|failover|freeze)\s*$|#|\s*$"
 )
-_MIGRATION_PORTS = {"secure": (22,), "insecure": (22, 60000)}
 _SERVICE_FILES = frozenset({"storage.cfg", "datacenter.cfg", "fstab", "exports"})
 
 
@@ -66,39 +69,31 @@ def only_replaces_addresses(old: Member, new: Member, replacements: Mapping[str,
     return before != after and after == expected
 
 
-class Migration(NamedTuple):
-    """The network and the TCP ports of the migrations between the nodes."""
-
-    network: IPv4Network
-    ports: tuple[int, ...]
-
-
-def changes_unrelated_options(old: Member | None, new: Member) -> bool:
-    """Return whether a file is datacenter.cfg, and keeps all options that may affect the network."""
-    return _is_datacenter_file(new) and _datacenter_options(old) == _datacenter_options(new)
-
-
-def new_migration(old: Member | None, new: Member) -> Migration | None:
-    """Return the settings for migrations if they are the only change of datacenter.cfg, or else None."""
+def new_migration_network(old: Member | None, new: Member) -> IPv4Network | None:
+    """Return the network for migrations over SSH if it is the only change of datacenter.cfg, or else None."""
     if not _is_datacenter_file(new):
         return None
     kept = [line for line in _datacenter_options(old) if not line.startswith("migration:")]
     lines = _datacenter_options(new)
     for index, line in enumerate(lines):
-        if line.startswith("migration:") and lines[:index] + lines[index + 1 :] == kept:
-            return _parse_migration(line.removeprefix("migration:").strip())
+        match = _SECURE_MIGRATION.fullmatch(line)
+        if match and lines[:index] + lines[index + 1 :] == kept:
+            with suppress(ValueError):
+                return IPv4Network(match[1] or match[2], strict=False)
     return None
 
 
-def _parse_migration(text: str) -> Migration | None:
-    options = {}
-    for option in text.split(","):
-        key, _, value = option.rpartition("=")
-        options[key or "type"] = value
-    if options.keys() == {"type", "network"} and options["type"] in _MIGRATION_PORTS:
-        with suppress(ValueError):
-            return Migration(IPv4Network(options["network"], strict=False), _MIGRATION_PORTS[options["type"]])
+def migration_network(member: Member) -> IPv4Network | None:
+    """Return the network for migrations of any type, or None unless a file is a datacenter.cfg with one."""
+    match = _MIGRATION_NETWORK.search(read_text(member)) if _is_datacenter_file(member) else None
+    with suppress(ValueError):
+        return IPv4Network(match[1], strict=False) if match else None
     return None
+
+
+def changes_unrelated_options(old: Member | None, new: Member) -> bool:
+    """Return whether a file is datacenter.cfg, and keeps all options that may affect the network."""
+    return _is_datacenter_file(new) and _datacenter_options(old) == _datacenter_options(new)
 
 
 def _is_datacenter_file(member: Member) -> bool:

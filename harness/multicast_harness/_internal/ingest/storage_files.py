@@ -26,6 +26,8 @@ _UNRELATED_OPTIONS = frozenset({"content", "prune-backups", "maxfiles", "max-pro
 _MOUNT_TUNING = re.compile(
     r"defaults|hard|no(?:dir)?atime|relatime|nconnect=(?:[1-9]|1[0-6])|[rw]size=[1-9]\d{4,6}"
 )
+_DRBD_FILE = re.compile(r"/drbd\.(?:conf|d/[^/]+\.res)$")
+_DRBD_ADDRESS = re.compile(r"\baddress (?:ipv[46] )?([\d.]+|\[[\w:]+\]):(\d{1,5})")
 _LOCAL_KINDS = frozenset({"dir", "lvmthin", "zfspool", "btrfs"})
 NFS_PORT = _PORTS["nfs"]
 RPCBIND_PORT = 111
@@ -192,6 +194,17 @@ def _setting_lines(text: str) -> list[str]:
 
 def _base_name(member: Member) -> str:
     return posixpath.basename(member.path or member.name)
+
+
+def read_drbd_endpoints(member: Member) -> list[list[tuple[str, int]]]:
+    """Return the addresses and TCP ports of each resource in a file of DRBD, or nothing for another file."""
+    if not _DRBD_FILE.search(member.path or member.name):
+        return []
+    resources = []
+    for text in re.split(r"\bresource\s", "\n".join(_setting_lines(read_text(member)))):
+        endpoints = [(address.strip("[]"), int(port)) for address, port in _DRBD_ADDRESS.findall(text)]
+        resources.append(endpoints)
+    return resources
 
 
 def is_exports_file(member: Member) -> bool:

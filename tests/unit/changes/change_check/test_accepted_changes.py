@@ -244,14 +244,6 @@ def test_accepted_forward_rule_must_not_isolate_guest(check_hosts, options, igno
     assert check_hosts(old, new, accept_loss=["firewall"], ignore_needs=ignored).status == status
 
 
-@pytest.mark.parametrize(("address", "status"), [("10.0.20.1", "unverified"), ("10.0.20.7", "passed")])
-def test_only_address_of_switch_may_be_gateway_of_guest(check_hosts, address, status):
-    hosts = cluster() | {"pve1/etc/pve/lxc/100.conf": "net0: name=eth0,bridge=vmbr0,tag=20\n"}
-    old = hosts | catalyst(f"interface Vlan20\n ip address {address} 255.255.255.0\n")
-
-    assert check_hosts(old, hosts | catalyst(), accept_loss=["Vlan20"]).status == status
-
-
 def test_flow_that_uplink_denies_is_shown_as_broken(check_hosts):
     acl = " ip access-group EDGE in\nip access-list extended EDGE\n"
     acl += " deny ip host 10.0.40.5 any\n permit ip any any\n"

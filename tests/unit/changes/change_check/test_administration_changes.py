@@ -62,8 +62,7 @@ SERVICES = {
         (GUEST, "tag=20", "tag=20,mtu=9000", "failed"),
         (GUEST, "scsi0", "ipconfig0: ip=10.0.10.80/24\nscsi0", "failed"),
         ("pve1/etc/pve/datacenter.cfg", "de", "fr\nbwlimit: migration=100000", "passed"),
-        ("pve1/etc/pve/datacenter.cfg", "de", "de\nmigration: insecure,network=10.0.10.0/24", "passed"),
-        ("pve1/etc/pve/datacenter.cfg", "de", "de\nmigration: insecure,network=10.0.11.0/24", "failed"),
+        ("pve1/etc/pve/datacenter.cfg", "de", "fr\nfencing: hardware", "unverified"),
         ("pve1/etc/hostname", "pve1", "pve1.example.net", "passed"),
         ("pve1/etc/hostname", "pve1", "alpha", "failed"),
     ],
@@ -226,3 +225,71 @@ def test_bond_on_plain_ports_may_become_active_backup(check_hosts, interval, sta
     old = cluster(bond.replace("active-backup", "balance-alb")) | switch
 
     assert check_hosts(old, cluster(bond) | switch, accept=["downtime", "bond-balancing"]).status == status
+
+
+def container(options):
+    return {"pve1/etc/pve/lxc/200.conf": f"net0: name=eth0,{options}\n"}
+
+
+@pytest.mark.parametrize(
+    ("files", "status"),
+    [
+        (container("bridge=vmbr0,ip=10.0.10.80/24"), "passed"),
+        (container("bridge=vmbr0,ip=10.0.10.13/24"), "failed"),
+        (container("bridge=vmbr1"), "failed"),
+        ({STORAGE: NFS.format("10.0.10.13")}, "failed"),
+        ({"pve1/etc/pve/datacenter.cfg": "migration: secure,network=10.0.10.0/24\n"}, "passed"),
+    ],
+)
+def test_new_node_must_suit_guests_and_storage(check_hosts, files, status):
+    new = SITE | files
+    for number in (1, 2):
+        new[f"pve{number}/etc/network/interfaces"] += (
+            "auto vmbr1\niface vmbr1 inet manual\n bridge-ports none\n"
+        )
+    old = edited(new, "corosync.conf", THIRD_NODE, "")
+    del old["pve3/etc/network/interfaces"]
+
+    assert check_hosts(old, new).status == status
+
+
+@pytest.mark.parametrize(
+    ("files", "status"),
+    [
+        ({CEPH: "[global]\nmon_host = 10.0.10.11\n"}, "passed"),
+        ({CEPH: "[global]\nmon_host = 10.0.10.11 10.0.10.13\n"}, "failed"),
+        ({"pve3/etc/pve/lxc/200.conf": "net0: name=eth0,bridge=vmbr0\n"}, "unverified"),
+    ],
+)
+def test_leaving_node_must_have_no_monitor_or_guest(check_hosts, files, status):
+    new = edited(SITE | files, "corosync.conf", THIRD_NODE, "")
+
+    assert check_hosts(SITE | files, new, accept=["downtime"], accept_degraded=True).status == status
+
+
+@pytest.mark.parametrize(
+    ("host", "gateway", "status"), [(80, 1, "passed"), (5, 1, "unverified"), (80, 254, "unverified")]
+)
+def test_addresses_of_new_guest_must_suit_its_subnet(check_hosts, host, gateway, status):
+    old = SITE | {STORAGE: NFS.format("10.0.10.5")}
+
+    assert (
+        check_hosts(old, old | container(f"bridge=vmbr0,ip=10.0.10.{host}/24,gw=10.0.10.{gateway}")).status
+        == status
+    )
+
+
+@pytest.mark.parametrize(("port", "status"), [(7789, "passed"), (7788, "failed"), (22, "failed")])
+def test_accepted_firewall_must_pass_drbd_and_migrations(check_hosts, port, status):
+    peers = "".join(f"on pve{number} {{ address 10.0.20.{number}:7788; }}\n" for number in NODES)
+    old = SITE | {
+        RULES: chain("input", "ip daddr 10.0.20.1 tcp dport 69 drop"),
+        "pve1/etc/drbd.d/r0.res": f"resource r0 {{\n{peers}}}\n",
+        "pve1/etc/pve/datacenter.cfg": "migration: secure,network=10.0.20.0/24\n",
+    }
+    for number in NODES:
+        old[f"pve{number}/etc/network/interfaces"] += (
+            f"auto eno1.20\niface eno1.20 inet static\n address 10.0.20.{number}/24\n"
+        )
+
+    assert check_hosts(old, edited(old, RULES, "69", str(port)), accept_loss=["firewall"]).status == status

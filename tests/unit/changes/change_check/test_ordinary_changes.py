@@ -278,10 +278,20 @@ def second_switch(vlans, more=""):
         ([*ROUTED, GUEST], GATEWAY, ["guest-vlans"], "passed"),
         ([*ROUTED, container("10.0.30.1")], GATEWAY, [], "failed"),
         ([*ROUTED, container("10.0.30.254")], GATEWAY, [], "passed"),
-        ([GUEST], GATEWAY, [], "passed"),
+        ([GUEST], GATEWAY, [], "unverified"),
+        ([GUEST], GATEWAY.replace("30.1", "30.7"), [], "passed"),
         (ROUTED, GATEWAY, [], "passed"),
     ],
-    ids=["virtual", "plain", "ignored", "configured", "other router", "management address", "no guest"],
+    ids=[
+        "virtual",
+        "plain",
+        "ignored",
+        "configured",
+        "other router",
+        "only address",
+        "management address",
+        "no guest",
+    ],
 )
 def test_accepted_loss_of_an_svi_does_not_cover_a_guest_gateway(preparation, interface, ignored, status):
     site = [*BRIDGED, UPLINK, *preparation, append(SWITCH, interface)]

@@ -30,6 +30,8 @@ from .host_services import service_findings
 from .migration import revise_migration
 from .node_settings import node_faults, renamed_nodes
 from .quorum_device import lost_tolerance, new_server_lines
+from .replication import replication_findings
+from .shared_resources import resource_findings
 from .stale_references import stale_references
 from .storage_servers import StorageCheck
 from .switch_guards import sufficient_limit_lines
@@ -63,9 +65,11 @@ def revise_with_needs(
     revised += GuestCheck(needs, *sites).findings()
     if options.simulates_networks:  # An intermediate state of a rollout may contain old addresses.
         revised += stale_references(needs, sites[1])
+        revised += replication_findings(needs, *sites)
+        revised += resource_findings(needs, *sites)
     revised += service_findings(needs, *sites)
     revised += tunnel_findings(needs, *sites)
-    revised += renamed_nodes(needs)
+    revised += renamed_nodes(needs, *sites)
     revised += node_faults(needs)
     revised += needs.listed_faults()
     revised += needs.tracking_assumptions()

@@ -265,12 +265,28 @@ class GuestCheck:
         for problem in self._address_problems(device, reach):
             yield _fault(device, problem)
         if earlier is None:
+            yield from self._unknown_gateway(device, node)
             return
         old_vlans = self._old.vlans(earlier)
         if not old_vlans:
             yield _doubt(device, "the other users of its previous network are unknown")
         elif reach is not None and old_vlans != self._new.vlans(device):
             yield self._loss(device, earlier, f"leaves {format_vlans(old_vlans)}")
+
+    def _unknown_gateway(self, device: GuestDevice, node: str) -> Iterator[Unverified]:
+        """Yield a doubt if a new device has another gateway than the rest of its subnet."""
+        new, gateway = self._new, parse_address(device.options.get("gw", ""))
+        if gateway is None or device.address is None or GUEST_VLANS in new.state.setting.ignored:
+            return
+        switches = domain_addresses(new.paths.state, new.possible_segments(device, node))
+        known = {*switches.gateways, *(route.gateway for route in new.state.hosts[node].routes)}
+        known.update(parse_address(other.options.get("gw", "")) for other in self._old.devices)
+        usual = [str(ip) for ip in known if ip and ip in device.address.network]
+        known.update(switches.active, (other.address.ip for other in new.devices if other.address))
+        if usual and gateway not in known and not new.state.owner_of(gateway):
+            doubt = _doubt(device, f"no known device has its gateway {gateway}")
+            remedy = f"use {min(usual)}, or add --ignore-need {GUEST_VLANS} if it has another router"
+            yield EndangeredNeed.instead_of(doubt, remedy)
 
     def _option_findings(
         self, device: GuestDevice, earlier: GuestDevice | None, node: str, trunks: tuple[int, ...]

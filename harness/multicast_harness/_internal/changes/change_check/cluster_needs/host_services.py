@@ -51,9 +51,9 @@ def service_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unveri
 
 
 def changes_only_service_servers(old: Member | None, new: Member, needs: NeedsCheck, site: Site) -> bool:
-    """Return whether ``service_findings`` covers all changes of a file."""
+    """Return whether ``service_findings`` covers all changes of a file. A new node must copy its peers."""
     node = match_device_name(new.host, needs.new.running)
-    if not node or not service_port(new):
+    if node not in needs.old.running or not service_port(new):
         return False
     before, after = read_server_list(old), read_server_list(new)
     if before.unknown != after.unknown or not after.servers:

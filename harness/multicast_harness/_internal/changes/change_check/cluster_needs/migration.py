@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from ipaddress import IPv4Network
 
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.crossings import traced_routes
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.flows import parse_named_flow
-from multicast_harness._internal.ingest.address_references import Migration, new_migration
+from multicast_harness._internal.ingest.address_references import new_migration_network
 from multicast_harness._internal.ingest.load import Site
 from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
@@ -26,7 +27,7 @@ def revise_migration(
     networks = {}
     for before, after in pair_files(old.files, new.files):
         earlier = before.member if before else None
-        if after and (network := new_migration(earlier, after.member)):
+        if after and (network := new_migration_network(earlier, after.member)):
             networks[str(after.path)] = network
     for finding in findings:
         if isinstance(finding, Unverified) and finding.file in networks:
@@ -36,10 +37,9 @@ def revise_migration(
 
 
 def _doubts(
-    finding: Unverified, migration: Migration, needs: NeedsCheck, sites: tuple[Site, Site]
+    finding: Unverified, network: IPv4Network, needs: NeedsCheck, sites: tuple[Site, Site]
 ) -> Iterator[Finding]:
-    """Yield the reasons why the nodes may not reach each other in the migration network."""
-    network = migration.network
+    """Yield the reasons why the nodes may not reach each other with SSH in a network."""
     for node in needs.new.running:
         addresses = [address for address in needs.new.hosts[node].addresses if address.value.ip in network]
         if len(addresses) != 1:
@@ -49,11 +49,13 @@ def _doubts(
             yield kind(file=finding.file, reason=reason)
             return
     setting = needs.new.setting
-    flows = (*setting.flows, *(parse_named_flow(f"tcp:{network}:{port}") for port in migration.ports))
+    flows = (*setting.flows, parse_named_flow(f"tcp:{network}:22"))
     state = replace(needs.new, setting=replace(setting, flows=flows))
     for name, need in Assessment(state).needs.items():
         if name not in needs.after.needs and need.health is not Health.HEALTHY:
             kind = FaultyLine if need.health is Health.BROKEN and not need.is_guess else Unverified
-            yield kind(file=finding.file, reason=f"the migration network is {need.health}: {need.reason}")
+            yield kind(
+                file=finding.file, reason=f"SSH in the migration network is {need.health}: {need.reason}"
+            )
     dependencies = LineDependencies((needs.old, state), sites, needs.cablings.possible_ports, traced_routes)
     yield from dependencies.doubts([state])

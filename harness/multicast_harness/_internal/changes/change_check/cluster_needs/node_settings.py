@@ -10,6 +10,8 @@ from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
 from multicast_harness._internal.changes.needs.state import parse_address
+from multicast_harness._internal.ingest.file_keys import file_key
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet
 from multicast_harness._internal.site.host_settings.defaults import resolve_bond
@@ -37,20 +39,19 @@ def node_faults(needs: NeedsCheck) -> Iterator[FaultyLine]:
             yield FaultyLine(file=host.configuration.ledger.source, reason=problem)
 
 
-def renamed_nodes(needs: NeedsCheck) -> Iterator[Unverified]:
+def renamed_nodes(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverified]:
     """Yield the members whose host name stops matching the node list, which Proxmox VE requires."""
-    for host in configured_nodes(needs.new):
-        assert host.configuration is not None
-        name, old_name = host.device.host, needs.old.hosts.get(host.name, host).device.host
-        if (
-            name
-            and old_name
-            and match_device_name(old_name, [host.name])
-            and not match_device_name(name, [host.name])
-        ):
-            kind = FaultyLine if needs.new.setting.is_proxmox else Unverified
-            reason = f"{host.name} is renamed to {name}, but keeps its name in the node list"
-            yield kind(file=host.configuration.ledger.source, reason=reason)
+    old_names = {file_key(old, member.name): member.host for member in old.inputs.members}
+    renamed = {}
+    for member in new.inputs.members:
+        node = match_device_name(old_names.get(file_key(new, member.name), ""), needs.new.running)
+        if node and new.aliases.get(member.host) == node and not match_device_name(member.host, [node]):
+            renamed[node] = member.host
+    kind = FaultyLine if needs.new.setting.is_proxmox else Unverified
+    for node, name in renamed.items():
+        yield kind(
+            file=needs.source, reason=f"{node} is renamed to {name}, but keeps its name in the node list"
+        )
 
 
 def _loses_loopback(needs: NeedsCheck, node: str) -> bool:

@@ -8,6 +8,7 @@ from dataclasses import replace
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
+from multicast_harness._internal.changes.needs.end_state.guest_vlans import GuestPaths
 from multicast_harness._internal.changes.needs.filters.access_lists import filters_by_path, list_denials
 from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
 from multicast_harness._internal.changes.needs.filters.routers import router_drops
@@ -16,7 +17,6 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.site_network.hosts import NextHop
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.link_rules import Segment
 from ..needs_check import NeedsCheck
 
 
@@ -77,17 +77,18 @@ def blocking_firewalls(state: SiteState, connection: Connection) -> dict[str, bo
     return blocking
 
 
-def routed_segments(state: SiteState, gateway: Address, server: Address) -> list[Segment]:
-    """Return the segments in which a gateway without VRFs reaches an unknown server directly."""
+def has_routed_storage_port(state: SiteState, gateway: Address, server: Address) -> bool:
+    """Return whether a gateway without VRFs has an unknown server's subnet, and a storage port there."""
     owners, segments = state.switching.address_owners, []
     if server in owners or state.owner_of(server):
-        return []
+        return False
     for name, own, segment in state.switching.vlan_interfaces:
         is_host = server in own.network and server not in {own.network[0], own.network[-1]}
         vrfs = {each.vrf for each in state.switches[name].device.routed.values() if each.vlan}
         if segment is not None and is_host and name in owners.get(gateway, ()) and len(vrfs) == 1:
             segments.append(segment)
-    return segments if EdgePorts(state).reached_from(segments) else []
+    edges = GuestPaths(state, [segment.vlan for segment in segments]).edges
+    return bool(edges.to_storage(edges.reached_from(segments)))
 
 
 def filter_health(assessment: Assessment, connection: Connection) -> Health:

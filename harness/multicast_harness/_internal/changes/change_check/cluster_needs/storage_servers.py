@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Network, IPv6Network
@@ -24,13 +24,18 @@ from multicast_harness._internal.ingest.storage_files import (
 )
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .nfs_exports import permits_mount
 from .stale_references import RemovedAddresses
-from .storage_paths import blocking_firewalls, filter_health, lost_path, may_lose_any_server, routed_segments
+from .storage_paths import (
+    blocking_firewalls,
+    filter_health,
+    has_routed_storage_port,
+    lost_path,
+    may_lose_any_server,
+)
 
 _Finding = Unverified | Assumption
 
@@ -164,12 +169,8 @@ class StorageCheck:
         elif hop is None or not subnets:
             if _is_in_unrouted_subnet(state, address) and not host.has_unknown_address and hop is not None:
                 yield _fault(server, node, "it is not in the server's subnet, which has no known router")
-            elif (
-                not is_in_use
-                and hop is not None
-                and (segments := routed_segments(state, hop.address, address))
-            ):
-                yield self._server_behind(server, node, hop.interface, segments)
+            elif not is_in_use and hop is not None and has_routed_storage_port(state, hop.address, address):
+                yield _assumed_address(server)
             elif not is_in_use or any(_is_on_link(state, peer, address) for peer in state.running):
                 yield _doubt(server, f"{node} needs a router to reach the storage server {server.host}")
         elif address in state.switching.address_owners:
@@ -190,20 +191,12 @@ class StorageCheck:
             or any(each.switch not in state.switches for each in entry.segments)
         ):
             return _doubt(server, f"the input does not show the network of the storage server {server.host}")
-        return self._server_behind(server, node, interface, entry.segments)
-
-    def _server_behind(
-        self, server: StorageServer, node: str, interface: str, segments: Iterable[Segment]
-    ) -> _Finding:
-        """Require a port that is described as storage in the broadcast domain of a new server."""
-        edges = EdgePorts(self._needs.new)
-        reached = edges.reached_from(segments)
+        edges = EdgePorts(state)
+        reached = edges.reached_from(entry.segments)
         if not reached:
             return _fault(server, node, f"{interface} reaches no port that may lead to it")
         if edges.to_storage(reached):
-            return _doubt(
-                server, f"the storage server is assumed to have the address {server.host}"
-            ).out_of_scope()
+            return _assumed_address(server)
         doubt = _doubt(
             server, f"{interface} of {node} reaches no port that is known to lead to {server.host}"
         )
@@ -298,6 +291,10 @@ def _has_other_mtu(state: SiteState, connection: Connection) -> bool:
         return False
     own = server.find(address)
     return own is not None and server.tracer.mtu(own.interface) != host.tracer.mtu(hop.interface)
+
+
+def _assumed_address(server: StorageServer) -> Assumption:
+    return _doubt(server, f"the storage server is assumed to have the address {server.host}").out_of_scope()
 
 
 def _fault(server: StorageServer, node: str, problem: str) -> FaultyLine:

@@ -12,8 +12,9 @@ from multicast_harness._internal.changes.needs.state import parse_address
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from ..hosts.proxmox_sdn import VxlanZone, vxlan_zones
-from ..line_diff import FaultyLine, Unverified
+from ..line_diff import Unverified
 from ..needs_check import NeedsCheck
+from .replication import regression_findings
 
 _OVERHEAD = 50
 
@@ -24,10 +25,7 @@ def tunnel_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverif
     for name, zone in vxlan_zones(new).items():
         before = _outcome(needs.before, old_zones[name]) if name in old_zones else ConnectionOutcome()
         after = _outcome(needs.after, zone)
-        if after.health.rank > max(before.health.rank, Health.DEGRADED.rank):
-            kind = FaultyLine if after.health is Health.BROKEN and not after.is_guess else Unverified
-            reason = f"the VXLAN zone {name} is {after.health}: {after.reason}"
-            yield kind(file=zone.title.file, line=zone.title.line, reason=reason, needs_input=True)
+        yield from regression_findings(zone.title.file, f"the VXLAN zone {name}", before, after)
 
 
 def _outcome(assessment: Assessment, zone: VxlanZone) -> ConnectionOutcome:

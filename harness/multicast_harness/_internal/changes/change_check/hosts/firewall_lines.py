@@ -436,8 +436,7 @@ def _unneeded_tcp(nodes: Sequence[str]) -> list[FirewallRule]:
         matches.append((tcp, from_outside, exactly(Field.DESTINATION_PORT, *_LOGIN_PORTS)))
     is_received = NameCondition(field=Field.IN_INTERFACE, names=("",), negated=True)
     forwarded = (is_received, replace(is_received, field=Field.OUT_INTERFACE))
-    fencing = replace(_other_services(_FENCING_PORTS), negated=False)
-    critical = AnyOf(options=(forwarded, (fencing,)))
+    critical = AnyOf(options=(forwarded, *_other_services(_FENCING_PORTS).options))
     outbound = [FirewallRule(text=_OUTBOUND, conditions=(*match, _outbound(), critical)) for match in matches]
     outbound += [FirewallRule(text=_OTHER_OUTBOUND, conditions=(*match, _outbound())) for match in matches]
     any_direction = [FirewallRule(text=_NOT_CHECKED, conditions=match) for match in matches]

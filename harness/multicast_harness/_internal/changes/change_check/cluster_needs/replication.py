@@ -1,0 +1,73 @@
+"""Require that the nodes keep the connections for migrations and for DRBD that their files configure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import IPv4Network
+from itertools import permutations
+
+from multicast_harness._internal.changes.needs.assessment import Assessment, severity
+from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
+from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.changes.needs.state import parse_address
+from multicast_harness._internal.ingest.address_references import migration_network, setting_files
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.storage_files import read_drbd_endpoints
+from multicast_harness._internal.net.wire.membership import Address
+from ..line_diff import FaultyLine, Unverified
+from ..needs_check import NeedsCheck
+
+_Endpoints = list[tuple[Address | None, int]]
+
+
+def replication_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverified]:
+    """Yield a finding if an unchanged migration network or a DRBD resource gets worse."""
+    old_networks = set(map(migration_network, setting_files(old.inputs)))
+    seen: set[object] = set()
+    for member in setting_files(new.inputs):
+        network = migration_network(member)
+        if network is not None and network in old_networks - seen:
+            seen.add(network)
+            before, after = _migration(needs.before, network), _migration(needs.after, network)
+            yield from regression_findings(member.name, "the migration network", before, after)
+        for resource in map(tuple, read_drbd_endpoints(member)):
+            if resource not in seen:
+                seen.add(resource)
+                endpoints = [(parse_address(address), port) for address, port in resource]
+                before, after = _mesh(needs.before, endpoints), _mesh(needs.after, endpoints)
+                yield from regression_findings(member.name, "DRBD replication", before, after)
+
+
+def regression_findings(
+    file: str, title: str, before: ConnectionOutcome, after: ConnectionOutcome
+) -> Iterator[Unverified]:
+    """Yield a fault or a doubt if the connections that a file configures stop working."""
+    if after.health.rank > max(before.health.rank, Health.DEGRADED.rank):
+        kind = FaultyLine if after.health is Health.BROKEN and not after.is_guess else Unverified
+        yield kind(file=file, reason=f"{title} is {after.health}: {after.reason}", needs_input=True)
+
+
+def _migration(assessment: Assessment, network: IPv4Network) -> ConnectionOutcome:
+    endpoints: _Endpoints = []
+    for host in configured_nodes(assessment.state):
+        addresses = {own.value.ip for own in host.addresses if own.value.ip in network}
+        if len(addresses) != 1:
+            reason = f"{host.name} needs exactly one address in {network}"
+            return ConnectionOutcome(Health.BROKEN, reason, is_guess=host.has_unknown_address)
+        endpoints.append((addresses.pop(), 22))
+    return _mesh(assessment, endpoints)
+
+
+def _mesh(assessment: Assessment, endpoints: _Endpoints) -> ConnectionOutcome:
+    """Return the worst outcome of the TCP connections between those endpoints that are on different nodes."""
+    state, outcomes = assessment.state, [ConnectionOutcome()]
+    for (source, _), (destination, port) in permutations(endpoints, 2):
+        if source is None or destination is None:
+            continue
+        sender, receiver = state.owner_of(source), state.owner_of(destination)
+        if sender != receiver and sender in state.running and receiver in state.running:
+            connection = Connection(
+                sender=sender, receiver=receiver, source=source, destination=destination, port=port
+            )
+            outcomes.append(assessment.outcome(connection))
+    return max(outcomes, key=severity)
