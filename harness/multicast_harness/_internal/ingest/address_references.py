@@ -19,7 +19,11 @@ _COMMENT = re.compile(r"^\s*(?:!|description |remark ).*|(?:^|\s)#.*")
 _SECURE_MIGRATION = re.compile(
     r"migration:\s*(?:(?:type=)?secure,network=([\d./]+)|network=([\d./]+),(?:type=)?secure)\s*"
 )
-_UNRELATED_OPTION = re.compile(r"(?:keyboard|language|console|email_from|description|tag-style):|#|\s*$")
+_MIGRATION_NETWORK = re.compile(r"^migration:.*\bnetwork=([\d./]+)", re.MULTILINE)
+_UNRELATED_OPTION = re.compile(
+    r"(?:keyboard|language|console|email_from|description|tag-style|bwlimit|max_workers|next-id):"
+    r"|ha: *shutdown_policy=(?:migrate|conditional|failover|freeze)\s*$|#|\s*$"
+)
 _SERVICE_FILES = frozenset({"storage.cfg", "datacenter.cfg", "fstab", "exports"})
 
 
@@ -67,7 +71,7 @@ def only_replaces_addresses(old: Member, new: Member, replacements: Mapping[str,
 
 def new_migration_network(old: Member | None, new: Member) -> IPv4Network | None:
     """Return the network for migrations over SSH if it is the only change of datacenter.cfg, or else None."""
-    if posixpath.basename(new.path or new.name) != "datacenter.cfg":
+    if not _is_datacenter_file(new):
         return None
     kept = [line for line in _datacenter_options(old) if not line.startswith("migration:")]
     lines = _datacenter_options(new)
@@ -77,6 +81,23 @@ def new_migration_network(old: Member | None, new: Member) -> IPv4Network | None
             with suppress(ValueError):
                 return IPv4Network(match[1] or match[2], strict=False)
     return None
+
+
+def migration_network(member: Member) -> IPv4Network | None:
+    """Return the network for migrations of any type, or None unless a file is a datacenter.cfg with one."""
+    match = _MIGRATION_NETWORK.search(read_text(member)) if _is_datacenter_file(member) else None
+    with suppress(ValueError):
+        return IPv4Network(match[1], strict=False) if match else None
+    return None
+
+
+def changes_unrelated_options(old: Member | None, new: Member) -> bool:
+    """Return whether a file is datacenter.cfg, and keeps all options that may affect the network."""
+    return _is_datacenter_file(new) and _datacenter_options(old) == _datacenter_options(new)
+
+
+def _is_datacenter_file(member: Member) -> bool:
+    return posixpath.basename(member.path or member.name) == "datacenter.cfg"
 
 
 def _datacenter_options(member: Member | None) -> list[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Interface
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -12,6 +13,7 @@ from .service_inputs import read_text
 
 _GUEST_FILE = re.compile(r"(?:/nodes/(?P<node>[^/]+))?/(?:qemu-server|lxc)/(?P<guest>\d+)\.conf$")
 _DEVICE = re.compile(r"(net|ipconfig)(\d+): *(\S+)")
+_VOLUME = re.compile(r"(?:rootfs|(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+): *(?:\w+=)?([\w.-]+):")
 _OTHER_NETWORKING = re.compile(r"hostpci\d|args:|hookscript:|lxc\.net")
 _MAC_ADDRESS = re.compile(r"(?:[\da-f]{2}:){5}[\da-f]{2}", re.IGNORECASE)
 
@@ -28,6 +30,32 @@ class GuestDevice(NamedTuple):
     name: str
     options: Mapping[str, str]
     """The options other than the bridge and the tag, including the addresses for cloud-init."""
+
+    @property
+    def address(self) -> IPv4Interface | None:
+        """The static IPv4 address, if the file specifies one."""
+        try:
+            return IPv4Interface(self.options.get("ip", ""))
+        except ValueError:
+            return None
+
+    @property
+    def mtu(self) -> int | None:
+        """The MTU, if the file specifies one. For a virtual machine, 1 selects the MTU of the bridge."""
+        text = self.options.get("mtu", "")
+        return int(text) if re.fullmatch(r"\d{1,5}", text) else None
+
+    @property
+    def trunks(self) -> tuple[int, ...]:
+        """The VLANs that the guest tags itself, if the file lists them singly."""
+        text = self.options.get("trunks", "")
+        return tuple(map(int, text.split(";"))) if re.fullmatch(r"\d{1,4}(?:;\d{1,4})*", text) else ()
+
+    @property
+    def rate_mb_s(self) -> float:
+        """The rate limit in megabytes per second, or 0 if there is no valid limit."""
+        text = self.options.get("rate", "")
+        return float(text) if re.fullmatch(r"\d+(?:\.\d+)?", text) else 0.0
 
     @property
     def mac_address(self) -> str:
@@ -52,6 +80,11 @@ def has_only_bridged_devices(member: Member) -> bool:
     lines = _current_lines(member)
     count = sum(line.startswith("net") for line in lines)
     return 0 < count == len(list(_devices(member))) and not any(map(_OTHER_NETWORKING.match, lines))
+
+
+def used_storage(member: Member) -> set[str]:
+    """Return the IDs of the storages that hold a guest's volumes."""
+    return {match[1] for match in map(_VOLUME.match, _current_lines(member)) if match}
 
 
 def _current_lines(member: Member) -> list[str]:

@@ -20,6 +20,7 @@ from ..needs.cluster_versions import NoClusterError
 from ..needs.delivery import Health
 from ..needs.end_state.guest_vlans import GUEST_VLANS
 from ..needs.end_state.results import end_state_needs
+from ..needs.filters.access_lists import with_new_denials
 from ..needs.flows import NamedFlow
 from ..needs.lost_multicast import with_lost_multicast
 from ..needs.reloading import reload_rejection
@@ -169,6 +170,9 @@ class NeedsCheck:
         self._order_check, self._requires_healthy = options.order_check, options.require_healthy
         listed = with_listed_interfaces(self._versions.states, cablings.old_site)
         self.old, self.new = with_lost_multicast(listed, cablings.old_site)[:2]
+        if options.checks_order and (replaced := _replaced_nodes(self.old, self.new)):
+            self.new = replace(self.new, off=self.new.off | replaced)
+            self._order_check = None  # The old node must leave first, which is a precaution of its own.
         self.before, self.after = Assessment(self.old), Assessment(self.new)
         self._old_config, self._new_config = self.old.config, self.new.config
         self._validate_ignored_needs()
@@ -343,6 +347,21 @@ def flooding_doubts(old: SiteState, states: Iterable[SiteState], source: str) ->
         )
 
 
+def _replaced_nodes(old: SiteState, new: SiteState) -> frozenset[str]:
+    """Return the leaving nodes whose known switch ports all lead to a joining node in NEW."""
+    joining = new.running.keys() - old.running.keys()
+    taken = set()
+    for card, cable in new.cables.items():
+        if card.host in joining and cable.port and not cable.is_guess:
+            taken.add((cable.switch, cable.port))
+    replaced = set()
+    for node in old.running.keys() - new.running.keys():
+        ports = {(cable.switch, cable.port) for card, cable in old.cables.items() if card.host == node}
+        if ports and ports <= taken:
+            replaced.add(node)
+    return frozenset(replaced)
+
+
 def _disables_link(old: SiteState, new: SiteState) -> bool:
     vacated = set()  # A card that moves to another port is meant to keep its link.
     for card, cable in old.cables.items():
@@ -359,7 +378,7 @@ def _disables_link(old: SiteState, new: SiteState) -> bool:
 
 def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:
     old_end_state, new_end_state = end_state_needs(before, after)
-    old_needs, new_needs = before.needs | old_end_state, after.needs | new_end_state
+    old_needs, new_needs = before.needs | old_end_state, with_new_denials(before, after) | new_end_state
     names = [name for name in new_needs | old_needs if name not in after.state.setting.ignored]
     return [NeedChange(before=old_needs.get(name), after=new_needs.get(name)) for name in names]
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
-from multicast_harness._internal.changes.needs.filters.access_lists import filters_by_path
+from multicast_harness._internal.changes.needs.end_state.guest_vlans import GuestPaths
+from multicast_harness._internal.changes.needs.filters.access_lists import filters_by_path, list_denials
 from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
 from multicast_harness._internal.changes.needs.filters.routers import router_drops
 from multicast_harness._internal.changes.needs.packets import first_packet, reply_to
@@ -61,7 +63,7 @@ def blocking_firewalls(state: SiteState, connection: Connection) -> dict[str, bo
     ends = [(node, hop.interface, request, reply_to(request))]
     if owner and (own := state.hosts[owner].find(connection.destination)):
         ends.append((owner, own.interface, reply_to(request), request))
-    blocking = {name: drop.health is Health.BROKEN for name, drop in router_drops(state, connection)}
+    blocking = {name: drop.health is Health.BROKEN for name, drop in router_drops(state, connection).items()}
     for host, interface, sent, received in ends:
         firewall = state.firewall(host)
         if firewall is None:
@@ -73,6 +75,29 @@ def blocking_firewalls(state: SiteState, connection: Connection) -> dict[str, bo
         if results != {True}:
             blocking[host] = False in results
     return blocking
+
+
+def has_routed_storage_port(state: SiteState, gateway: Address, server: Address) -> bool:
+    """Return whether a gateway without VRFs has an unknown server's subnet, and a storage port there."""
+    owners, segments = state.switching.address_owners, []
+    if server in owners or state.owner_of(server):
+        return False
+    for name, own, segment in state.switching.vlan_interfaces:
+        is_host = server in own.network and server not in {own.network[0], own.network[-1]}
+        vrfs = {each.vrf for each in state.switches[name].device.routed.values() if each.vlan}
+        if segment is not None and is_host and name in owners.get(gateway, ()) and len(vrfs) == 1:
+            segments.append(segment)
+    edges = GuestPaths(state, [segment.vlan for segment in segments]).edges
+    return bool(edges.to_storage(edges.reached_from(segments)))
+
+
+def filter_health(assessment: Assessment, connection: Connection) -> Health:
+    """Return whether the firewalls and the access lists pass a connection."""
+    firewalls = blocking_firewalls(assessment.state, connection)
+    denials = list_denials(assessment, connection)
+    if any(firewalls.values()) or (denials and all(denials)):
+        return Health.BROKEN
+    return Health.UNKNOWN if firewalls or any(denials) else Health.HEALTHY
 
 
 def _link_problem(needs: NeedsCheck, node: str, before: NextHop, after: NextHop) -> str:

@@ -9,21 +9,33 @@ from ipaddress import IPv4Network, IPv6Network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.delivery import Connection
+from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.filters.access_lists import list_denials
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.ingest.address_references import address_references
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.storage_files import NFS_PORT, StorageServer, read_storage_servers
+from multicast_harness._internal.ingest.storage_files import (
+    NFS_PORT,
+    RPCBIND_PORT,
+    StorageServer,
+    read_storage_servers,
+)
+from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from .nfs_exports import permits_mount
 from .stale_references import RemovedAddresses
-from .storage_paths import blocking_firewalls, lost_path, may_lose_any_server
+from .storage_paths import (
+    blocking_firewalls,
+    filter_health,
+    has_routed_storage_port,
+    lost_path,
+    may_lose_any_server,
+)
 
 _Finding = Unverified | Assumption
 
@@ -67,6 +79,7 @@ class StorageCheck:
                 yield EndangeredNeed.instead_of(replace(doubt, code=AssumptionCode.NAME_RESOLUTION), remedy)
             return
         yield from self._compare_paths(server, before, after)
+        yield from self._further_services(server, before, after)
         yield from self._undecided_exports(server, before, after)
         if before != after:
             yield from self._locate(server, after)
@@ -98,6 +111,35 @@ class StorageCheck:
             doubt = _doubt(server, f"{node} and the storage server {server.host} get different MTUs")
             yield EndangeredNeed.instead_of(doubt, "give the server and the nodes the same MTU")
 
+    def _further_services(
+        self, server: StorageServer, before: Connection | None, after: Connection
+    ) -> Iterator[_Finding]:
+        """Require that the filters pass the other services of a storage, such as rpcbind and mountd."""
+        needs, node = self._needs, after.sender
+        for ports in server.further_ports:
+            health = {port: filter_health(needs.after, replace(after, port=port)) for port in ports}
+            lost = []
+            for port in ports:
+                old = filter_health(needs.before, replace(before, port=port)) if before else Health.HEALTHY
+                if health[port].rank > old.rank:
+                    lost.append(port)
+            if not lost:
+                continue
+            over_udp = filter_health(needs.after, replace(after, protocol=UDP, port=lost[0]))
+            if health.get(RPCBIND_PORT) is Health.BROKEN and over_udp is Health.BROKEN:
+                yield _fault(
+                    server, node, "a filter drops port 111, which NFS needs without the option vers=4"
+                )
+            elif open_ports := [port for port in ports if health[port] is Health.HEALTHY]:
+                yield _doubt(
+                    server, f"mountd of {server.host} is assumed to use an open port, such as {open_ports[0]}"
+                ).out_of_scope()
+            else:
+                service = f"TCP port {lost[0]}" if len(ports) == 1 else "the port of mountd"
+                yield _doubt(
+                    server, f"a filter may drop {service}, which the storage {server.name} needs too"
+                )
+
     def _undecided_exports(
         self, server: StorageServer, before: Connection | None, after: Connection
     ) -> Iterator[Unverified]:
@@ -127,6 +169,8 @@ class StorageCheck:
         elif hop is None or not subnets:
             if _is_in_unrouted_subnet(state, address) and not host.has_unknown_address and hop is not None:
                 yield _fault(server, node, "it is not in the server's subnet, which has no known router")
+            elif not is_in_use and hop is not None and has_routed_storage_port(state, hop.address, address):
+                yield _assumed_address(server)
             elif not is_in_use or any(_is_on_link(state, peer, address) for peer in state.running):
                 yield _doubt(server, f"{node} needs a router to reach the storage server {server.host}")
         elif address in state.switching.address_owners:
@@ -152,9 +196,7 @@ class StorageCheck:
         if not reached:
             return _fault(server, node, f"{interface} reaches no port that may lead to it")
         if edges.to_storage(reached):
-            return _doubt(
-                server, f"the storage server is assumed to have the address {server.host}"
-            ).out_of_scope()
+            return _assumed_address(server)
         doubt = _doubt(
             server, f"{interface} of {node} reaches no port that is known to lead to {server.host}"
         )
@@ -249,6 +291,10 @@ def _has_other_mtu(state: SiteState, connection: Connection) -> bool:
         return False
     own = server.find(address)
     return own is not None and server.tracer.mtu(own.interface) != host.tracer.mtu(hop.interface)
+
+
+def _assumed_address(server: StorageServer) -> Assumption:
+    return _doubt(server, f"the storage server is assumed to have the address {server.host}").out_of_scope()
 
 
 def _fault(server: StorageServer, node: str, problem: str) -> FaultyLine:
