@@ -166,10 +166,14 @@ class VlanFilter:
     """An access list for all packets of some VLANs.
 
     If ``routed`` is "in" or "out", the list filters only the packets that are routed from or to the VLAN.
+    If ``is_partial`` is true, the switch may drop further packets, including bridged ones. Such a filter
+    can show that a connection fails, but not that it works.
     """
 
     entries: tuple[AclEntry, ...]
     routed: str = ""
+    name: str = ""
+    is_partial: bool = False
 
 
 @dataclass(slots=True, kw_only=True)

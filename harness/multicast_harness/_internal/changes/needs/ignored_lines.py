@@ -138,6 +138,8 @@ def _switch_lines(
         if scope.rule is not None and scope.rule.selector is not Selector.ANY:
             selector = scope.rule.selector
         vlan_filter = device.vlan_filters.get(assumption.line)
+        if vlan_filter is not None and vlan_filter.is_partial:
+            vlan_filter = None
         yield IgnoredLine(assumption=assumption, scope=scope, selector=selector, vlan_filter=vlan_filter)
     for line, assumption in failover_lines(configuration, switch.name):
         scope = line_scope(device, ledger, line)

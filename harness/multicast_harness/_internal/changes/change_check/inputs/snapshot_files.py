@@ -24,6 +24,7 @@ from multicast_harness._internal.ingest.bundles.file_sets import (
     NetworkFiles,
     join_network_files,
 )
+from multicast_harness._internal.ingest.bundles.service_files import is_ceph_file
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.pasted import with_host
@@ -337,11 +338,17 @@ def _both_sides(old: Site, new: Site) -> tuple[_Entries, _Entries]:
     # The unevaluated settings are listed only if they change.
     before, after = _unevaluated(old), _unevaluated(new)
     in_both = before.keys() & after.keys()
+    ceph_digests = set()
     for name in in_both:
         if _is_same_digest(before[name].digest, after[name].digest):
+            if is_ceph_file(after[name].member):
+                ceph_digests.add(after[name].digest)
             del before[name], after[name]
-    old_entries.update(before)
-    new_entries.update(after)
+    for entries, files in ((old_entries, before), (new_entries, after)):
+        for name, file in files.items():
+            # A node that joins or leaves has a copy of the cluster's ceph.conf.
+            if name in in_both or file.digest not in ceph_digests:
+                entries[name] = file
     return old_entries, new_entries
 
 

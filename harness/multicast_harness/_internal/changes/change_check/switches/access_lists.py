@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from ipaddress import ip_network
 
+from multicast_harness._internal.ingest.configs.base.classify import defined_names, referring_lines
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError, describe_packet
 from multicast_harness._internal.site.access_lists import (
@@ -87,6 +88,26 @@ def stricter_lists(
         stricter = _compare_lists(switch, before, after, direction)
         if stricter is not None:
             yield stricter
+
+
+def outbound_drop(switch: SwitchChange, change: SettingChange) -> PossibleDrop | None:
+    """Return a finding for a line of the outbound list of one VLAN interface, which the needs evaluate.
+
+    Return None for any other line, and if the list has an unsupported entry or another use.
+    """
+    setting, ledger = change.setting, switch.pair.new.ledger
+    owners = [each for each in switch.new.routed.values() if (each.subject,) == setting.subjects]
+    for number, vlan_filter in switch.new.vlan_filters.items():
+        if vlan_filter.routed != "out" or vlan_filter.is_partial or not owners:
+            continue
+        name = vlan_filter.name.lower()
+        is_binding = change.kind == "added" and setting.line.number == number
+        if not is_binding and name not in defined_names(setting.clause):
+            continue
+        if referring_lines(ledger, name) == [number]:
+            doubt = change.unverified(f"the access list of {owners[0].name} may drop more routed traffic")
+            return PossibleDrop(**asdict(doubt), host=switch.name, port=owners[0].name)
+    return None
 
 
 def _compare_lists(

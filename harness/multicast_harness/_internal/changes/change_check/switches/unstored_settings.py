@@ -34,7 +34,8 @@ from multicast_harness._internal.ingest.configs.base.setting_effects.routing imp
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_lags import device_count, read_lag_count
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
-from ..line_diff import EndangeredNeed, SettingChange
+from ..line_diff import EndangeredNeed, SettingChange, Unverified
+from .access_lists import outbound_drop
 from .change import SwitchChange
 from .idle_subjects import disabled_subjects, idle_subjects
 from .loss_findings import Finding
@@ -82,8 +83,12 @@ class UnstoredSettings:
             if is_filter_rule(change):
                 continue  # ``routeros_firewall_findings`` evaluates these rules.
             rule = rule_for(change.setting.clause)
-            if not self._is_irrelevant(change, rule):
-                yield self._finding(change, rule)
+            if self._is_irrelevant(change, rule):
+                continue
+            finding = self._finding(change, rule)
+            if type(finding) is Unverified:
+                finding = outbound_drop(self._switch, change) or finding
+            yield finding
 
     def _finding(self, change: SettingChange, rule: Rule | None) -> Finding:
         """Evaluate one statement. The special cases take precedence over the table of effects."""

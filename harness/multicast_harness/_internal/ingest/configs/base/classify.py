@@ -238,6 +238,11 @@ def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[
                 pending.append(member)
 
 
+def referring_lines(ledger: LineCoverage, name: str) -> list[int]:
+    """Return the numbers of the lines that may use a named object. ``name`` must be in lower case."""
+    return [line.number for line in ledger.lines if _references(ledger.clauses(line), {name: None})]
+
+
 def _references(clauses: Iterable[Clause], definitions: Mapping[str, object]) -> set[str]:
     names: set[str] = set()
     for clause in clauses:

@@ -62,9 +62,16 @@ _FINAL_ACTION = {
 
 On platforms that are not listed, an access list must end with an explicit catch-all entry.
 """
+_DENIES_ROUTED = frozenset({"dell-os9", "dell-os10", "dell-n"})
+"""The further platforms whose manuals specify an implicit deny. It can also drop ARP packets there."""
+_PERMIT_ALL = AclEntry(action="permit")
+_CLIENT_PORTS = "32768-65535"
 _WILDCARD_MASKS = frozenset({*_FINAL_ACTION, "cisco-sg", "dell-n"}) - {"aos-cx"}
 _NEUTRAL_PROPERTIES = frozenset({("new-dst-ports", ""), ("mac-protocol", "ip")})
-_JUNOS_TERM = r"firewall family ethernet-switching filter (\S+) (?:term (\S+) (from|then) (\S+) ?(.*)|.*)"
+_JUNOS_TERM = (
+    r"firewall (?:family (?:ethernet-switching|inet) )?filter (\S+) (?:term (\S+) (from|then) (\S+) ?(.*)|.*)"
+)
+_JUNOS_ACTIONS = {"accept": "permit", "discard": "deny", "reject": "deny"}
 _JUNOS_FIELDS = {
     **dict.fromkeys(("protocol", "ip-protocol"), "protocol"),
     **dict.fromkeys(("source-address", "ip-source-address"), "source"),
@@ -84,7 +91,11 @@ class AccessList:
     """The number of the first access list line that the model cannot represent exactly, or 0 if all lines are
     supported.
     """
+    widened: dict[int, list[AclEntry]] = field(default_factory=dict)
+    """Entries that stand for each unsupported line, and permit at least the connections that it permits."""
     last: int = 0
+    is_routed: bool = False
+    """Whether the list is a Junos filter of the family inet, which applies only to IPv4 packets."""
 
     def in_order(self) -> tuple[AclEntry, ...]:
         """Return the entries of the access list in the order in which the switch evaluates them."""
@@ -93,18 +104,31 @@ class AccessList:
     @property
     def only_discards(self) -> bool:
         """Whether the list is a Junos filter in which every term discards."""
-        terms, discarding = set(), set()
+        terms: dict[str, list[tuple[Setting, re.Match[str]]]] = {}
         for setting in self.settings:
             match = re.fullmatch(_JUNOS_TERM, setting.text)
             if match and match[2]:
-                terms.add(match[2])
-                if match.group(3, 4) == ("then", "discard"):
-                    discarding.add(match[2])
-        return bool(terms) and terms == discarding
+                terms.setdefault(match[2], []).append((setting, match))
+        return bool(terms) and all(map(_discards, terms.values()))
 
     def reject(self, setting: Setting) -> None:
         """Record that the access list contains a statement that the model cannot represent."""
+        self.widen(setting, -1, [_PERMIT_ALL])
+
+    def widen(self, setting: Setting, sequence: int, entries: list[AclEntry]) -> None:
+        """Like ``reject``, but for an entry that permits no more than the given entries."""
         self.unsupported = self.unsupported or setting.line.number
+        self.widened[sequence] = entries
+
+
+def most_permissive(index: SettingIndex, found: AccessList) -> tuple[AclEntry, ...]:
+    """Return entries that deny a routed connection only if the access list certainly denies it."""
+    entries = replace(found, entries=found.entries | found.widened).in_order()
+    if not 0 < len(entries) <= _MAX_ENTRIES:
+        return (_PERMIT_ALL,)
+    platform = index.device.platform
+    ends_with_deny = found.is_routed or platform in _DENIES_ROUTED or _FINAL_ACTION.get(platform) == "deny"
+    return entries if ends_with_deny else (*entries, _PERMIT_ALL)
 
 
 def with_final_action(index: SettingIndex, found: AccessList) -> tuple[AclEntry, ...] | None:
@@ -117,6 +141,8 @@ def with_final_action(index: SettingIndex, found: AccessList) -> tuple[AclEntry,
         return None
     platform = index.device.platform
     catch_all = next(filter(matches_everything, entries), None)
+    if found.is_routed:
+        return entries
     if platform.startswith("junos"):  # a final discard also drops ARP, which is not an IP packet
         return entries if catch_all is not None and catch_all.action == "permit" else None
     final = _FINAL_ACTION.get(platform)
@@ -149,6 +175,7 @@ def read_access_lists(index: SettingIndex) -> dict[str, AccessList]:
             _add_entry(index.device.platform, found, setting, text)
         elif setting.is_no:
             found.entries.clear()
+            found.widened.clear()
             found.last = 0
     return lists
 
@@ -162,17 +189,31 @@ def _add_entry(platform: str, found: AccessList, setting: Setting, text: str) ->
     sequence = int(match["sequence"] or found.last + _SEQUENCE_STEP)
     if setting.is_no and match["sequence"] and not match["rest"]:
         found.entries.pop(sequence, None)
+        found.widened.pop(sequence, None)
         return
     words = deque(word for word in match["rest"].split() if word not in _LOGGING)
     try:
         entries = _rule(words) if text.startswith("rule") else _entry(words, platform)
     except (ValueError, IndexError, KeyError):
         entries = []
-    if not entries or words or setting.is_no or entries[0].action not in {"permit", "deny"}:
+    action = match["rest"].partition(" ")[0]
+    if setting.is_no or action not in {"permit", "deny"}:
         found.reject(setting)
-    else:
+        return
+    if entries and not words:
         found.entries[sequence] = [replace(entry, line=setting.line.number) for entry in entries]
-        found.last = max(found.last, sequence)
+    else:
+        found.widen(setting, sequence, _widened_permit(entries, words) if action == "permit" else [])
+    found.last = max(found.last, sequence)
+
+
+def _widened_permit(entries: list[AclEntry], rest: Sequence[str]) -> list[AclEntry]:
+    """Return a substitute for a permit entry that ends with unsupported tokens, such as an ICMP type."""
+    if not entries:
+        return [_PERMIT_ALL]
+    # An "established" entry passes the replies to a client, but opens no connection to a service.
+    ports = _CLIENT_PORTS if list(rest) == ["established"] else ""
+    return [replace(entry, destination_ports=ports) for entry in entries]
 
 
 def _entry(words: deque[str], platform: str) -> list[AclEntry]:
@@ -317,7 +358,11 @@ def _junos_filters(index: SettingIndex) -> dict[str, AccessList]:
     lists: dict[str, AccessList] = {}
     terms: dict[tuple[str, str], list[tuple[Setting, re.Match[str]]]] = {}
     for setting, match in index.find(_JUNOS_TERM):
-        lists.setdefault(match[1], AccessList()).settings.append(setting)
+        is_routed = not setting.text.startswith("firewall family ethernet-switching ")
+        found = lists.setdefault(match[1], AccessList(is_routed=is_routed))
+        found.settings.append(setting)
+        if found.is_routed != is_routed:
+            found.reject(setting)  # Both families have a filter with this name.
         terms.setdefault((match[1], match[2]), []).append((setting, match))
     for sequence, ((name, _), term) in enumerate(terms.items()):
         try:
@@ -325,9 +370,13 @@ def _junos_filters(index: SettingIndex) -> dict[str, AccessList]:
         except (ValueError, KeyError):
             entries = []
         if not entries:
-            lists[name].reject(term[0][0])
+            lists[name].widen(term[0][0], sequence, [] if _discards(term) else [_PERMIT_ALL])
         lists[name].entries[sequence] = [replace(entry, line=term[0][0].line.number) for entry in entries]
     return lists
+
+
+def _discards(term: Sequence[tuple[Setting, re.Match[str]]]) -> bool:
+    return any(match[3] == "then" and _JUNOS_ACTIONS.get(match[4]) == "deny" for _, match in term)
 
 
 def _junos_term(statements: Sequence[re.Match[str]]) -> list[AclEntry]:
@@ -346,7 +395,7 @@ def _junos_term(statements: Sequence[re.Match[str]]) -> list[AclEntry]:
                 values = [_protocol(value) if name == "protocol" else _prefix(value)]
             fields.setdefault(name, []).extend(values)
         elif keyword not in {"count", "log", "syslog"}:
-            fields["action"] = [{"accept": "permit", "discard": "deny"}[f"{keyword} {value}".strip()]]
+            fields["action"] = [_JUNOS_ACTIONS[f"{keyword} {value}".strip()]]
     has_ports = "source_ports" in fields or "destination_ports" in fields
     if has_ports and not set(fields.get("protocol", [""])) <= {"tcp", "udp"}:
         return []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Network, summarize_address_range
@@ -20,7 +21,7 @@ from multicast_harness._internal.site.devices import (
 from ..base.likely_mistakes import NO_ACCEPTING_TERM
 from ..base.line_rules import Impact
 from ..base.transcribed import PortFeature
-from .acl_entries import AccessList, with_final_action
+from .acl_entries import AccessList, most_permissive, with_final_action
 from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
 
 _LEVEL = r"(?P<level>\d{1,12}(?:\.\d{1,3})?)(?P<factor>[kmg])?"
@@ -69,6 +70,7 @@ _PORT_ACL = {
 }
 _SVI_ACL = {
     **dict.fromkeys((*CISCO_LIKE, "procurve"), _ACCESS_GROUP),
+    **dict.fromkeys(("junos", "junos-els"), rf"family inet filter (?P<direction>in|out)put {_NAME}"),
     "aos-cx": rf"apply access-list ip {_NAME} routed-(?P<direction>in|out)",
 }
 """The syntax for applying an access list to a VLAN interface (SVI), keyed by platform.
@@ -252,16 +254,24 @@ def _routed_access_lists(
 ) -> list[tuple[RoutedInterface, Setting, re.Match[str]]]:
     """Record the access lists of the VLAN interfaces, and return those that filter incoming packets."""
     device = index.device
-    if device.platform not in _SVI_ACL:
-        return []
+    is_routed_only = device.platform in _SVI_ACL
+    bindings = list(index.of_routed((_PORT_ACL | _SVI_ACL).get(device.platform, _ACCESS_GROUP)))
+    counts = Counter((routed.name, match["direction"]) for routed, _, match in bindings)
     incoming = []
-    for routed, setting, match in index.of_routed(_SVI_ACL[device.platform]):
-        if routed.vlan is None or "." in routed.name:
+    for routed, setting, match in bindings:
+        is_subinterface = "." in routed.name and not routed.name.startswith(("irb.", "vlan."))
+        if routed.vlan is None or is_subinterface:
             continue
-        entries = with_final_action(index, lists[match["name"]]) if match["name"] in lists else None
-        if entries is not None and not setting.is_no:
-            device.vlan_filters[setting.line.number] = VlanFilter(entries=entries, routed=match["direction"])
-        if match["direction"] == "in":
+        name, direction = match["name"], match["direction"]
+        if name in lists and not setting.is_no:
+            exact = with_final_action(index, lists[name]) if is_routed_only else None
+            # Another list on the same interface may permit what this list does not match.
+            if exact or counts[routed.name, direction] == 1:
+                entries = exact or most_permissive(index, lists[name])
+                device.vlan_filters[setting.line.number] = VlanFilter(
+                    entries=entries, routed=direction, name=name, is_partial=not exact
+                )
+        if direction == "in" and is_routed_only:
             incoming.append((routed, setting, match))
         elif device.platform == "cisco-ios":  # applies to routed packets, not to those that the switch sends
             index.ledger.assess(setting.line, Impact.ROUTING, "routing between subnets is not modelled")
