@@ -293,3 +293,11 @@ def test_accepted_firewall_must_pass_drbd_and_migrations(check_hosts, port, stat
         )
 
     assert check_hosts(old, edited(old, RULES, "69", str(port)), accept_loss=["firewall"]).status == status
+
+
+@pytest.mark.parametrize(("keeps_option", "status"), [(False, "passed"), (True, "failed")])
+def test_third_node_must_end_two_node_mode(check_hosts, keeps_option, status):
+    with_option = edited(SITE, "corosync.conf", "provider", "two_node: 1\nprovider")
+    old = edited(with_option, "corosync.conf", THIRD_NODE, "")
+
+    assert check_hosts(old, with_option if keeps_option else SITE, accept=["downtime"]).status == status

@@ -29,7 +29,7 @@ from .guests import GuestCheck
 from .host_services import service_findings
 from .migration import revise_migration
 from .node_settings import node_faults, renamed_nodes
-from .quorum_device import lost_tolerance, new_server_lines
+from .quorum_device import leftover_two_node, lost_tolerance, new_server_lines
 from .replication import replication_findings
 from .shared_resources import resource_findings
 from .stale_references import stale_references
@@ -66,6 +66,7 @@ def revise_with_needs(
     if options.simulates_networks:  # An intermediate state of a rollout may contain old addresses.
         revised += stale_references(needs, sites[1])
         revised += replication_findings(needs, *sites)
+        revised += leftover_two_node(needs)
         revised += resource_findings(needs, *sites)
     revised += service_findings(needs, *sites)
     revised += tunnel_findings(needs, *sites)

@@ -11,7 +11,7 @@ from multicast_harness._internal.site.cabling import Cabling
 from multicast_harness._internal.site.corosync_keys import HEADER
 from multicast_harness._internal.site.neighbours import discover_links
 from ..blame import Culprit
-from ..line_diff import SettingChange
+from ..line_diff import FaultyLine, SettingChange
 from ..losses import LostTolerance
 from ..needs_check import NeedsCheck
 
@@ -67,6 +67,14 @@ def lost_tolerance(needs: NeedsCheck) -> Iterator[LostTolerance]:
             responsible=(Culprit(file=needs.source, line=0, change=""),),
             is_lost_redundancy=True,
         )
+
+
+def leftover_two_node(needs: NeedsCheck) -> Iterator[FaultyLine]:
+    """Yield a fault if a cluster grows beyond two nodes, but keeps two_node."""
+    old, new = needs.old.config, needs.new.config
+    if len(old.nodes) <= 2 < len(new.nodes) and new.two_node and not new.quorum.auto_tie_breaker:
+        reason = f"two_node can give quorum to several partitions of {len(new.nodes)} nodes; remove it"
+        yield FaultyLine(file=needs.source, reason=reason, title="Cluster configuration")
 
 
 def _is_known(needs: NeedsCheck, server: str) -> bool:

@@ -76,7 +76,9 @@ def _missing_bridges(needs: NeedsCheck, guests: Sequence[GuestDevice]) -> Iterat
     for host in configured_nodes(needs.new):
         assert host.configuration is not None
         for bridge in sorted(common - host.device.bridges.keys()):
-            reason = f"{host.name} lacks the bridge {bridge}, so its guests cannot migrate there"
+            reason = (
+                f"{host.name} lacks the bridge {bridge}, so the guests on that bridge cannot migrate there"
+            )
             yield FaultyLine(file=host.configuration.ledger.source, reason=reason, title="Guests")
 
 
