@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
 
@@ -137,7 +137,10 @@ class ClusterRuns:
     def heals(self, onset: Onset, changes: Sequence[HostChange]) -> bool:
         """Return whether the cluster is healthy with some changes."""
         if onset.starts_healthy:
-            return self.run_fix(onset, changes, restarts=False).recovers
+            # The test of the same changes as a fix begins with the same steps, so its run can be reused.
+            is_tested = self._runs.is_submitted(self._job(onset, changes, restarts=True))
+            needs_restart = any(self._scenario(onset).nodes_leaving_group(changes))
+            return self.run_fix(onset, changes, restarts=is_tested and not needs_restart).recovers
         return self.run_fault(replace(onset, permanent=tuple(changes))).is_healthy
 
     def run_fix(self, onset: Onset, changes: Sequence[HostChange], *, restarts: bool = True) -> FixRun:
@@ -188,17 +191,20 @@ class ClusterRuns:
         self, scenario: ClusterScenario, *, fix: Sequence[HostChange] | None, restarts: bool = False
     ) -> str:
         """Start a run unless it has been started, and return its key."""
-        # The job consists of everything that can differ between the scenarios of one replica.
-        job = (
-            scenario.onset,
+        job = self._job(scenario.onset, fix, restarts=restarts)
+        variant = FAULT if fix is None else FIX
+        return self._runs.submit(job, lambda: scenario.sections(fix, restarts=restarts), variant)
+
+    def _job(self, onset: Onset, fix: Sequence[HostChange] | None, *, restarts: bool) -> Hashable:
+        """Return everything that can differ between the scenarios of one replica."""
+        return (
+            onset,
             None if fix is None else tuple(fix),
             restarts,
             self.why_built_in,
             bool(self.replica.queriers),
             self.replica.is_busy,
         )
-        variant = FAULT if fix is None else FIX
-        return self._runs.submit(job, lambda: scenario.sections(fix, restarts=restarts), variant)
 
     def _fault_run(self, scenario: ClusterScenario, history: History, records: Sequence[Record]) -> FaultRun:
         """Evaluate a finished run. Its symptom covers the whole fault, but only its end shows recovery."""

@@ -207,7 +207,7 @@ class ClusterScenario:
         steps = list(states.configure(before=permanent, after=(*permanent, *fix)))
         steps += states.apply(fix, "fixed")
         if not restarts:
-            for node in self._nodes_leaving_group(fix):
+            for node in self.nodes_leaving_group(fix):
                 if (restart := {"restart_corosync": node}) not in steps:
                     steps.append(restart)
         if self.onset.injection is not None:
@@ -218,7 +218,7 @@ class ClusterScenario:
                 restart_s = self.recovered_s + 1 + index * self._restart_s
                 yield from _at(restart_s, [{"restart_corosync": node}])
 
-    def _nodes_leaving_group(self, fix: Sequence[HostChange]) -> Iterator[str]:
+    def nodes_leaving_group(self, fix: Sequence[HostChange]) -> Iterator[str]:
         """Yield the nodes on which a fix creates the interface of a multicast ring again.
 
         A socket loses its group together with the interface, so corosync has to restart.

@@ -37,6 +37,10 @@ class ScenarioRuns:
         """Cancel the runs that no result depends on."""
         self._runs.close()
 
+    def is_submitted(self, job: Hashable) -> bool:
+        """Return whether a job has been started."""
+        return job in self._keys
+
     def submit(self, job: Hashable, write: Callable[[], dict[str, Any]], variant: str = "") -> str:
         """Start the scenario that ``write`` returns, unless the job has been started.
 

@@ -107,7 +107,8 @@ class Lab:
         )
         devices.on_commands = self._traffic.follow_addresses
         devices.on_reset = self._reopen_sockets
-        devices.runs_programs |= bool(plan.programs or options.controller or options.keep)
+        devices.runs_user_programs = bool(plan.programs or options.controller or options.keep)
+        devices.runs_programs |= devices.runs_user_programs
         self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
         self._sandboxes = Sandboxes.for_plan(plan, options.programs, options.images)
         self._power = NodePower(self._sandboxes, self._loop, plan.speed)

@@ -105,6 +105,7 @@ class Devices:
         """Called after a host has been given a new namespace, to replace the sockets in the old one."""
         self.runs_programs = any(tool.made is Made.SYSTEM for tool in plan.tools)
         """Whether processes other than the lab's own may run on the hosts."""
+        self.runs_user_programs = False
         self._switches: dict[str, SwitchDriver] = {}
         self._cables: ImpairedLinks | None = None
         self._live_ports = LivePorts(plan, self._fabric, self._switches, loop, clock, emit)
@@ -146,7 +147,7 @@ class Devices:
         EmulatedSwitch.connect_vlans(self._switches.values())
         self._bring_up_standby_links()
         self._bring_up_open_vswitches()
-        self._guards.start(runs_programs=self.runs_programs)
+        self._guards.start(runs_programs=self.runs_programs, runs_user_programs=self.runs_user_programs)
         self._trees.start()
         self._disable_offload(self._plan.hosts)
         self._wait_for_addresses(self._plan.hosts)

@@ -9,8 +9,10 @@ exists, and ends the run if it persists.
 from __future__ import annotations
 
 import socket
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import pairwise
 
 from multicast_harness._internal.analysis.observations.model import Remark
 from multicast_harness._internal.engine.common.base import Emit
@@ -30,6 +32,8 @@ _TABLE = "storm-guard"
 _PRIORITY = -200
 """The usual priority of bridge filters. With br_netfilter, IP packets skip a chain of priority 0."""
 _POLL_S = 0.5
+_IDLE_POLL_S = 10.0
+"""The interval while no device is expected to forward frames. A poll is expensive in virtual time."""
 _TOLERATED_POLLS = 7
 """A spanning tree ends a loop with its next BPDU, so a storm of up to two hello times is not an error."""
 _SPARE_RATE_PER_S = 1000
@@ -77,12 +81,14 @@ class StormGuards:
         self._guards: dict[str, _Guard] = {}
         self._rules: list[nft.Rule] = []
         self._stormy_polls = 0
+        self._may_loop = False
         self._alarm = Alarm(loop, lambda _: self._poll())
 
-    def start(self, *, runs_programs: bool) -> None:
+    def start(self, *, runs_programs: bool, runs_user_programs: bool) -> None:
         """Install the limits. This must happen before a loop can be closed."""
         plan = self._plan
         self._rules = _limits(plan, runs_programs=runs_programs)
+        self._may_loop = runs_user_programs or bool(plan.native_trees)
         for name in plan.linux_hosts:
             self.guard_host(name)
         if any(plan.impaired_ever) or plan.linux_hosts or runs_programs:  # otherwise, no BPDU can be lost
@@ -97,10 +103,14 @@ class StormGuards:
         for action in self._plan.actions:
             if action.target == name:
                 commands += action.commands
-        words = {word for command in commands for word in (*command.argv, *command.input.split())}
+        words: list[str] = []
+        for command in commands:
+            words += (*command.argv, *command.input.split())
         adapters = []
-        if not words.isdisjoint({VSCTL, "mirred", "fwd", "dup"}):  # these bypass the hook of Linux bridges
+        if not {VSCTL, "mirred", "fwd", "dup"}.isdisjoint(words):  # these bypass the hook of Linux bridges
             adapters = [host.interface for host in self._plan.interfaces_of(name)]
+        if adapters or may_bridge_frames(words):
+            self._may_loop = True
         self._install(name, self._fabric.host_fd(name), adapters, has_bridges="bridge" in words)
 
     def _install(self, name: str, namespace: int, ports: list[str], *, has_bridges: bool = False) -> None:
@@ -131,8 +141,9 @@ class StormGuards:
 
     def _poll(self) -> None:
         """Record the start of a storm. Raises LoopError if the storm lasts, or if the run ends during it."""
-        self._alarm.set(self._loop.now() + _POLL_S / self._clock.speed)
         names = [name for name, guard in self._guards.items() if guard.has_dropped()]
+        interval_s = _POLL_S if names or self._may_loop else _IDLE_POLL_S
+        self._alarm.set(self._loop.now() + interval_s / self._clock.speed)
         if not names:
             self._stormy_polls = 0
             return
@@ -153,6 +164,12 @@ class StormGuards:
             "the switches send no BPDUs to a host's bridge, so remove one of its ports, enable STP on it "
             '(stp_state 1), or describe it under "bridges" and set "spanning_tree"'
         )
+
+
+def may_bridge_frames(words: Sequence[str]) -> bool:
+    """Return whether the words of a host's commands give a master a second port, or enable hairpin mode."""
+    masters = [name for keyword, name in pairwise(words) if keyword == "master"]
+    return len(set(masters)) < len(masters) or ("hairpin", "on") in pairwise(words)
 
 
 def _limits(plan: Plan, *, runs_programs: bool) -> list[nft.Rule]:
