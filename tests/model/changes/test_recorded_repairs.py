@@ -1,12 +1,14 @@
 """The archives settle the doubts about a repair, or show what it would discard."""
 
 import json
+from ipaddress import ip_address
 
 import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
+from multicast_harness._internal.changes.needs.membership_filters import membership_filter
 from multicast_harness._internal.changes.needs.start_state.start_comparison import agrees_with_evidence
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.errors import ExitCode
@@ -33,6 +35,9 @@ N3_ALONE = [(1, 2), (3,)]
 RULES = "*filter\n:INPUT ACCEPT [0:0]\n{}COMMIT\n"
 RULE_FILE = "/etc/iptables/rules.v4"
 RESTORE = f"iptables-restore < {RULE_FILE}"
+UNCOLLECTED = "iptables-restore < /etc/iptables.rules"
+ACCEPT_COROSYNC = "-A INPUT -p udp --dport 5405 -j ACCEPT\n"
+DROP_UDP = "-A INPUT -p udp -j DROP\n"
 MONITORING = "-A INPUT -p tcp --dport 5665 -j ACCEPT\n"
 
 
@@ -170,3 +175,99 @@ def test_bridge_table_may_drop_the_traffic_of_a_vlan_interface_on_the_bridge(tmp
     state, _ = start_of(write_site(tmp_path, overrides=overrides))
     needs = Assessment(state).needs
     assert [need.health for need in needs.values() if need.title == "corosync link 0"] == [health]
+
+
+def bridged_state(folder, rule):
+    overrides = {}
+    for number in NODES:
+        text = interfaces_file(number).replace("eth1", "br0") + " bridge_ports eth1\n"
+        overrides[number] = {INTERFACES: text, **dict.fromkeys(listings(number), "")}
+    chain = f"type filter hook input priority 0; policy accept;\n{rule}\n"
+    overrides[3]["nft list ruleset"] = f"table bridge t {{\nchain c {{\n{chain}}}\n}}\n"
+    return start_of(write_site(folder, overrides=overrides))[0]
+
+
+@pytest.mark.parametrize(
+    ("rule", "health"),
+    [
+        ("ether saddr 02:00:00:00:00:01 drop", "unknown"),
+        ('iifname "tap*" ether saddr != 02:00:00:00:00:01 drop', "healthy"),
+        ("ether type arp drop", "unknown"),
+        ("ether type != { ip, arp } drop", "healthy"),
+        ("ether type ip drop", "broken"),
+    ],
+)
+def test_bridge_rule_leaves_a_need_unknown_only_if_it_may_match(tmp_path, rule, health):
+    assert Assessment(bridged_state(tmp_path, rule)).needs["link0"].health == health
+
+
+@pytest.mark.parametrize(("protocol", "drops"), [("igmp", True), ("tcp", False)])
+def test_bridge_table_applies_to_queries(tmp_path, protocol, drops):
+    state = bridged_state(tmp_path, f"ip protocol {protocol} drop")
+    host, group, querier = state.hosts["n3"], ip_address("239.192.0.1"), ip_address("10.0.0.254")
+    address = host.find(ip_address("10.0.0.3"))
+    assert (membership_filter(host, state.firewall("n3"), address, group, [querier]) is not None) is drops
+
+
+@pytest.mark.parametrize(
+    ("hook", "is_doubted"),
+    [(UNCOLLECTED, True), (RESTORE, False), ("ip6tables-restore < /etc/ip6tables.rules", False)],
+)
+def test_firewall_fix_is_doubted_if_a_hook_loads_an_uncollected_file(tmp_path, hook, is_doubted):
+    texts = dict.fromkeys((RULE_FILE, "iptables-save -c"), RULES.format(DROP_UDP))
+    texts[INTERFACES] = interfaces_file(3) + f" pre-up {hook}\n"
+    old = write_site(tmp_path / "old", N3_ALONE, {3: texts})
+    new = write_fix(tmp_path / "new", {f"n3{RULE_FILE}": RULES.format(ACCEPT_COROSYNC + DROP_UDP)})
+    assert bool(check_change(old, new, lab=False).unverified) is is_doubted
+
+
+@pytest.mark.parametrize(("rules", "is_doubted"), [(ACCEPT_COROSYNC + DROP_UDP, True), (MONITORING, False)])
+def test_reload_of_an_uncollected_file_is_doubted_if_traffic_depends_on_a_rule(tmp_path, rules, is_doubted):
+    text = interfaces_file(3) + f" pre-up {UNCOLLECTED}\n"
+    old = write_site(
+        tmp_path / "old", overrides={3: {INTERFACES: text, "iptables-save -c": RULES.format(rules)}}
+    )
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": text + " post-up /usr/local/bin/tune\n"})
+    codes = {entry.code for entry in rehearse(old, new, lab=False).assumptions}
+    assert (AssumptionCode.UNSAVED_SETTING in codes) is is_doubted
+
+
+@pytest.mark.parametrize(
+    ("card", "lines", "fails"),
+    [
+        ("eth2", "mtu 4000", False),
+        ("eth2", "mtu 9000", True),
+        ("eth7", "", True),
+        ("enp3s0", "", False),
+        ("eth2", "post-up ip address flush dev eth2", True),
+        ("eth2", "post-up ip -6 address flush dev eth2", False),
+        ("eth2", "pre-up ip address flush dev eth2", False),
+    ],
+)
+def test_read_back_check_fails_if_the_host_cannot_keep_the_setting(tmp_path, card, lines, fails):
+    texts, command = with_cards(eth2=WORKING), "ip -j -d -s -s link show"
+    entries = json.loads(texts[command])
+    entries[-1].update(max_mtu=4000, altnames=["enp3s0"])
+    old = write_site(tmp_path / "old", overrides={3: texts | {command: json.dumps(entries)}})
+    stanza = f"auto {card}\niface {card} inet static\n address 10.7.0.3/24\n {lines}\n"
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": interfaces_file(3) + stanza})
+    codes = {entry.code for entry in rehearse(old, new, lab=False).assumptions}
+    assert (AssumptionCode.UNMET_PRECONDITION in codes) is fails
+
+
+@pytest.mark.parametrize(
+    ("unit_of_n1", "is_doubted"),
+    [("Network initialization", False), ("Raise network interfaces", True), ("Other", True)],
+)
+def test_network_tool_is_known_if_the_logs_of_all_hosts_agree(tmp_path, unit_of_n1, is_doubted):
+    overrides = {}
+    for number in NODES:
+        unit = unit_of_n1 if number == 1 else "Network initialization"
+        line = f"2026-01-01T07:42:17+0000 n{number} systemd[1]: Finished networking.service - {unit}.\n"
+        overrides[number] = {"/var/log/syslog": line}
+    text = interfaces_file(3) + "auto br0\niface br0 inet manual\n bridge_ports eth2\n"
+    overrides[3] |= {INTERFACES: text, **with_cards(eth2=WORKING)}
+    old = write_site(tmp_path / "old", overrides=overrides)
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": text + " mtu 9000\n"})
+    doubts = check_change(old, new, lab=False).unverified
+    assert any("--network-tool" in doubt.reason for doubt in doubts) is is_doubted

@@ -37,6 +37,7 @@ class Interface(HostInterface, DescribedFact):
     duplicates: tuple[str, ...] = ()
     carrier_changes: int | None = None
     altnames: tuple[str, ...] = field(default=(), repr=False)
+    max_mtu: int = field(default=0, repr=False)
 
     @property
     def state(self) -> str:

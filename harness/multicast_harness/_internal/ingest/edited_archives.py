@@ -19,11 +19,11 @@ from .bundles import InputFileError, Member
 from .bundles.service_files import all_files, firewalld_item, is_proxmox_file
 from .draft.firewall.rule_texts import listing_of
 from .file_keys import file_key
-from .file_parser import digest_of
+from .file_parser import FileParser, digest_of
 from .live_commands import LIVE_FIREWALL, LIVE_NETWORK, with_inserted_rule
 from .load import Site
 from .outputs.firewall.nft_scripts import FLUSH_RULESET, INCLUDE
-from .unsaved_rules import unsaved_rules
+from .unsaved_rules import has_daemon_rules, unsaved_rules
 
 _SHARED_FOLDER, _NODE_FOLDER = "/etc/pve/", "/etc/pve/local/"
 _SHARED_PATH_BY_LOCAL = {
@@ -47,6 +47,8 @@ _LISTINGS = {
 
 def apply_edits(old: Site, new: Site) -> tuple[Site, Site]:
     """Return both sites without the copies and listings that an edited file supersedes."""
+    if tool := old.parser.network_tool or new.parser.network_tool:
+        old, new = _with_network_tool(old, tool), _with_network_tool(new, tool)
     live = [member for member in new.inputs.members if member.path in {LIVE_NETWORK, LIVE_FIREWALL}]
     if live:
         new = replace(_without(new, {member.name for member in live}), live_commands=tuple(live))
@@ -63,6 +65,11 @@ def apply_edits(old: Site, new: Site) -> tuple[Site, Site]:
         if member.path == LIVE_FIREWALL:
             old, new = _with_live_rules(old, new, member)
     return old, new
+
+
+def _with_network_tool(site: Site, tool: str) -> Site:
+    """Give a site the tool that the archives of its other version show, unless its own tool is known."""
+    return site if site.parser.network_tool else replace(site, parser=FileParser(tool))
 
 
 def saves_live_rules(path: str, old: str, new: str, commands: Iterable[str]) -> bool:
@@ -96,18 +103,36 @@ def discarded_rules(
         return
     saved = _tables(site, replace(file, command=listing.command, kind=listing.kind))
     loaded = _tables(site, replace(edited or file, command=listing.command, kind=listing.kind))
-    for table in _tables(site, listing):
-        if is_flushed or any(table.key == other.key for other in (*saved, *loaded)):
-            for rule in unsaved_rules(table, saved, loaded):
-                yield listing.name, table.rules[rule.line - 1].line, rule.action
+    running = {listing.name: _tables(site, listing)}
+    if is_flushed:
+        running |= _unlisted_nft_tables(site, file.host, running[listing.name])
+    for name, tables in running.items():
+        for table in tables:
+            is_replaced = is_flushed or any(table.key == other.key for other in (*saved, *loaded))
+            # An included file or a file of iptables may contain any rule, except for those of a daemon.
+            may_be_saved = name != listing.name or include_line(edited or file)
+            if is_replaced and (not may_be_saved or has_daemon_rules(table)):
+                for rule in unsaved_rules(table, saved, loaded):
+                    yield name, table.rules[rule.line - 1].line, rule.action
+
+
+def _unlisted_nft_tables(site: Site, host: str, listed: Sequence[Table]) -> dict[str, list[Table]]:
+    """Return the tables of iptables-nft that the listing of nft lacks, by the name of their own listing."""
+    keys = {table.key for table in listed}
+    tables = {}
+    for command in ("iptables-save", "ip6tables-save"):
+        if listing := _find_listing(site, host, command):
+            own = _tables(site, listing)
+            tables[listing.name] = [table for table in own if not table.is_legacy and table.key not in keys]
+    return tables
 
 
 def rules_lost_in_reload(old: Site, new: Site) -> Iterator[tuple[str, int, str]]:
     """Yield the listing, the line and a description of the first unsaved rule that each reload discards."""
     old_files = {(file.host, file.path): file for file in old.edited_rule_files}
     for file in new.edited_rule_files:
-        old_file = old_files.get((file.host, file.path))
-        if old_file is None or _is_only_saved(old_file, file, new.live_commands):
+        old_file = old_files.get((file.host, file.path)) or file.with_text("")
+        if _is_only_saved(old_file, file, new.live_commands):
             continue
         if lost := describe_lost_rules(old, old_file, file):
             yield lost
@@ -118,8 +143,6 @@ def describe_lost_rules(site: Site, saved: Member, loaded: Member) -> tuple[str,
 
     The loss of a rule that only drops or logs packets cannot interrupt any traffic.
     """
-    if include_line(loaded):
-        return None
     unsaved = discarded_rules(site, saved, loaded)
     places = {(name, line) for name, line, action in unsaved if action not in {Action.DROP, Action.NOTHING}}
     if not places:

@@ -56,6 +56,7 @@ from .draft.progress import named_switches
 from .file_parser import FileParser, FileStatus, InputFile, digest_of
 from .host_inputs import Selection, select_members
 from .material import Material, parse_members
+from .network_tools import recorded_network_tool
 from .observed_state import observed_faults
 from .outputs.read import read as read_outputs
 from .service_inputs import (
@@ -414,7 +415,7 @@ def site_of(inputs: Inputs, options: SiteOptions = NO_OPTIONS) -> Site:
         elif not (is_loose and member.name.endswith(_CHECKSUMS)):
             kept.append(member)
     used = replace(inputs, members=tuple(kept), guesses=tuple(guesses))
-    parser = FileParser(options.network_tool)
+    parser = FileParser(options.network_tool or recorded_network_tool(kept))
     return Site(
         inputs=used, given=inputs.members, earlier_results=tuple(results), options=options, parser=parser
     )

@@ -8,6 +8,13 @@ from ..net.protocols.firewall.rules import FirewallRule
 from ..site.firewall import Table
 from ..site.openings import Manager
 
+_DAEMONS = (Manager.DOCKER, Manager.KUBERNETES, Manager.LIBVIRT, Manager.FAIL2BAN)
+
+
+def has_daemon_rules(table: Table) -> bool:
+    """Return whether a daemon has added chains to a table, which a rule file is unlikely to contain."""
+    return any(daemon.owns_any([table.key[1], *table.chains]) for daemon in _DAEMONS)
+
 
 def unsaved_rules(running: Table, saved: Sequence[Table], edited: Sequence[Table]) -> Iterator[FirewallRule]:
     """Yield the rules of a running table that both versions of a file lack, unless a daemon restores them."""

@@ -250,6 +250,7 @@ class Manager(Enum):
     )
     DOCKER = "Docker", r"^DOCKER", "in the published ports or the network of the container"
     KUBERNETES = "Kubernetes", r"^(?:KUBE-|kube-proxy|cali-)", "in the service or the network policy"
+    LIBVIRT = "libvirt", r"^(?:LIBVIRT_|libvirt_network$)", "in the definition of the virtual network"
     FAIL2BAN = "fail2ban", r"^f2b-", "with ignoreip in jail.local"
 
     def __init__(self, program: str, names: str, configuration: str) -> None:

@@ -5,7 +5,8 @@ import pytest
 from multicast_harness._internal.case.site_needs import SiteNeeds
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.ingest.edited_archives import saves_live_rules
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.edited_archives import discarded_rules, saves_live_rules
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
@@ -29,6 +30,9 @@ table inet filter {
 """
 WITH_INCLUDE = {NFT_FILE: f'flush ruleset\n{NFT}include "/etc/nftables.d/*.nft"\n', LIST: NFT}
 NFT_ACCEPT = "nft insert rule inet filter input udp dport 5405 accept"
+FLUSHING = {NFT_FILE: f"flush ruleset\n{NFT}", LIST: NFT}
+DOCKER = "*filter\n:FORWARD DROP [0:0]\n:DOCKER - [0:0]\n-A FORWARD -i docker0 -j ACCEPT\nCOMMIT\n"
+LIBVIRT = "table ip libvirt_network {\n chain guest_nat {\n  ip saddr 192.168.122.0/24 masquerade\n }\n}\n"
 
 
 def plan(folder, texts, command):
@@ -94,3 +98,25 @@ def test_ban_is_a_doubt_only_if_it_dropped_the_opened_traffic(tmp_path, banned, 
     old = write_site(tmp_path / "old", [(1, 2), (3,)], {3: texts})
     new = write_fix(tmp_path / "new", {f"n3{LIVE_FIREWALL}": f"{ACCEPT}\n"})
     assert [entry.line for entry in mcast.check_change(old, new).unverified] == lines
+
+
+@pytest.mark.parametrize(
+    ("texts", "is_discarded"),
+    [
+        (FLUSHING | {"iptables-nft-save -c": DOCKER}, True),
+        (FLUSHING | {"iptables-legacy-save -c": DOCKER}, False),
+        (WITH_INCLUDE | {LIST: NFT + LIBVIRT}, True),
+        (WITH_INCLUDE | {LIST: NFT + LIBVIRT.replace("libvirt_network", "included")}, False),
+    ],
+)
+def test_flush_discards_the_rules_of_daemons_in_nftables(tmp_path, texts, is_discarded):
+    site = load_site([write_site(tmp_path, overrides={3: texts})])
+    file = next(member for member in all_files(site.inputs) if member.path == NFT_FILE)
+    assert any(discarded_rules(site, file)) is is_discarded
+
+
+@pytest.mark.slow
+def test_new_rule_file_is_doubted_if_it_discards_the_rules_of_docker(tmp_path):
+    old = write_site(tmp_path / "old", overrides={3: {SAVE: DOCKER}})
+    new = write_fix(tmp_path / "new", {f"n3{RULES_V4}": "*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n"})
+    assert [entry.line for entry in mcast.check_change(old, new).unverified] == [4]

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness._internal.ingest.node_firewalls import Decision, NodeFirewall
-from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
+from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.devices import FirewallCommand
@@ -32,13 +32,18 @@ class MembershipFilter:
 
 
 def membership_filter(
-    node: str, firewall: NodeFirewall, address: OwnAddress, group: Address, query_sources: Sequence[Address]
+    host: Host, firewall: NodeFirewall, address: OwnAddress, group: Address, query_sources: Sequence[Address]
 ) -> MembershipFilter | None:
     """Evaluate the queries from some sources and the reports for a group. Return None if all of them pass."""
     commands = []
     drops: list[tuple[Direction, Decision]] = []
+    ports = host.bridge_ports_below(address.interface)
     for direction, packet in membership_messages(address, group, query_sources):
         decision = firewall.decide(direction, packet)
+        if decision.passes and ports:
+            decision = firewall.decide(direction, packet, ports)
+            if not decision.passes and address.interface not in host.device.bridges:
+                decision = replace(decision, passes=None)  # A VLAN tag can change which rules match.
         if not decision.passes:
             commands.append(_drop_command(direction, packet))
             drops.append((direction, decision))
@@ -51,7 +56,7 @@ def membership_filter(
     protocol = "IGMP" if group.version == 4 else "MLD"
     messages = "queries" if direction is Direction.IN else "reports"
     verb = "drops" if is_certain else "may drop"
-    reason = f"the firewall of {node} {verb} {protocol} {messages}: {decision.reason}"
+    reason = f"the firewall of {host.name} {verb} {protocol} {messages}: {decision.reason}"
     location = f"{decision.file}:{decision.line}" if decision.line else decision.file
     if location:
         reason += f" ({location})"

@@ -342,7 +342,9 @@ class MulticastDelivery:
             firewall = state.firewall(name)
             if firewall is None:
                 continue
-            host_filter = membership_filter(name, firewall, members[name], group, unfiltered.query_sources)
+            host_filter = membership_filter(
+                state.hosts[name], firewall, members[name], group, unfiltered.query_sources
+            )
             if host_filter is not None:
                 filters[name] = host_filter
         firewalls = tuple((name, filters[name].commands) for name in filters)

@@ -91,18 +91,22 @@ class NodeFirewall:
     def decide(self, direction: Direction, packet: Packet, bridge_ports: Sequence[str] = ()) -> Decision:
         """Return whether a packet passes. If its interface is empty, it may use any interface but lo.
 
-        A bridge table counts only if it certainly drops the packet on all of the ``bridge_ports``.
+        A bridge table counts unless it certainly passes the packet on one of the ``bridge_ports``.
         """
-        if bridge_ports:
-            for rules in self.bridge_filters:
-                on_ports = [
-                    self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
-                ]
-                if all(decision.passes is False for decision in on_ports):
-                    return on_ports[0]
         if (direction, packet) not in self._decisions:
             self._decisions[direction, packet] = self._decide(direction, packet)
-        return self._decisions[direction, packet]
+        decision = self._decisions[direction, packet]
+        if not bridge_ports:
+            return decision
+        for rules in self.bridge_filters:
+            on_ports = [
+                self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
+            ]
+            if all(on_port.passes is False for on_port in on_ports):
+                return on_ports[0]
+            if decision.passes and not any(on_port.passes for on_port in on_ports):
+                decision = replace(on_ports[0], passes=None)
+        return decision
 
     @cached_property
     def bridge_filters(self) -> list[Filter]:

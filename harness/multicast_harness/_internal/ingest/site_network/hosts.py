@@ -127,6 +127,8 @@ class RecordedState:
     faults: tuple[RecordedFault, ...] = ()
     wrong_gateways: frozenset[tuple[str, Address]] = frozenset()
     """Each peer that the evidence shows as lost, with the gateway that only OLD uses to reach it."""
+    max_mtus: Mapping[str, int] = field(default_factory=dict)
+    """The largest possible MTU for each name of each listed interface, or 0 if there is no known limit."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)

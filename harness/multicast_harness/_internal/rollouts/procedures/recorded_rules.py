@@ -13,28 +13,32 @@ from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.edited_archives import describe_lost_rules
 from multicast_harness._internal.ingest.live_commands import with_inserted_rule
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.net.protocols.firewall.rules import Action
+from multicast_harness._internal.site.firewall import Table
 from multicast_harness._internal.site.host_files import StartupCommand
-from multicast_harness._internal.site.scripts.kernel_commands import Subject, Verb
+from multicast_harness._internal.site.scripts.kernel_commands import Verb
 from .ordering.restarts import decide_restarts
 
 _KEEPS_RULES = frozenset({"-n", "--noflush"})
 
 
 def rules_lost_to_hooks(name: str, start: SiteState, end: SiteState, site: Site) -> Iterator[Assumption]:
-    """Yield an assumption for each hook that loads a collected rule file over unsaved rules."""
+    """Yield an assumption for each hook that loads a rule file over rules that may be unsaved."""
     old, new = start.hosts[name], end.hosts[name]
     firewall = end.firewalls.get(name)
     new_texts = {file.path: file.text for file in firewall.originals} if firewall else {}
     hooks = new.startup_commands
     for index, hook in enumerate(hooks):
         command = hook.command
-        loads_rules = command.subject is Subject.FIREWALL and command.verb is Verb.LOAD
-        if not loads_rules or not _KEEPS_RULES.isdisjoint(command.argv):
+        if not command.restoring_tool or not _KEEPS_RULES.isdisjoint(command.argv):
             continue
         saved = _collected_file(name, command.target, site)
         restarts = decide_restarts(old, new, start)
         is_added = all(entry.command != command for entry in old.startup_commands)
-        if saved is None or not (restarts.may_run_hooks or is_added) or restarts.change.needs_no_reload:
+        if not (restarts.may_run_hooks or is_added) or restarts.change.needs_no_reload:
+            continue
+        if saved is None:
+            yield from _uncollected_file(hook, name, start, site)
             continue
         new_text = new_texts.get(saved.path, saved.text())
         restored = saved.with_text(_with_hook_rules(saved.text(), hooks[index + 1 :]))
@@ -42,6 +46,37 @@ def rules_lost_to_hooks(name: str, start: SiteState, end: SiteState, site: Site)
             listing, line, problem = lost
             reason = f"applying the network may run `{command.argv[0]}` in a hook, and {problem}"
             yield AssumptionCode.UNSAVED_SETTING.assumption(file=listing, line=line, reason=reason)
+
+
+def _uncollected_file(hook: StartupCommand, name: str, start: SiteState, site: Site) -> Iterator[Assumption]:
+    """Yield an assumption if a hook replaces recorded rules on which any traffic depends."""
+    firewall = start.firewalls.get(name)
+    if firewall is None or not any(is_same_host(each.host, name, site) for each in site.inputs.snapshots):
+        return
+    tool = hook.command.restoring_tool
+    for table in firewall.tables:
+        # A file for nft can flush the tables of iptables-nft too.
+        is_replaced = table.tool == tool or (tool == "nft" and not table.is_legacy)
+        if is_replaced and _enables_traffic(table):
+            reason = (
+                f"applying the network may run `{hook.command.argv[0]}` in this hook, whose file was not "
+                f"collected; check that it contains the running rules of {name}"
+            )
+            yield AssumptionCode.UNSAVED_SETTING.assumption(
+                file=hook.file.name, line=hook.line.number, reason=reason
+            )
+            return
+
+
+def _enables_traffic(table: Table) -> bool:
+    """Return whether a table has an exception to a drop, or a rule that alters packets, as NAT does."""
+    actions = set()
+    for chain in table.chains.values():
+        actions.update(rule.action for rule in chain.rules)
+        if chain.hook and not chain.accepts:
+            actions.add(Action.DROP)
+    has_exception = Action.DROP in actions and not actions.isdisjoint({Action.ACCEPT, Action.RETURN})
+    return has_exception or not actions.isdisjoint({Action.UNKNOWN, Action.SET_MARK})
 
 
 def _collected_file(host: str, path: str, site: Site) -> Member | None:

@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.evidence import is_same_host, read_evidence
 from multicast_harness._internal.changes.needs.lost_multicast import with_lost_multicast
 from multicast_harness._internal.changes.needs.running_state import (
     with_absent_nodes,
@@ -79,8 +80,20 @@ def _recorded_states(site: Site, start: SiteState, end: SiteState) -> dict[str, 
                 recorded[name],
                 faults=tuple(recorded_faults(end.hosts[name], host_state, parsed.states[0], observed)),
                 wrong_gateways=frozenset(wrong_gateways(name, start, end, observed)),
+                max_mtus=_max_mtus(name, site),
             )
     return recorded
+
+
+def _max_mtus(host: str, site: Site) -> dict[str, int]:
+    """Return the limit of each listed interface. Only some listings of an archive show the limits."""
+    evidence = read_evidence(site)
+    limits: dict[str, int] = {}
+    for interface in evidence.interfaces if evidence else ():
+        if is_same_host(interface.where, host, site):
+            for name in (interface.name, *interface.altnames):
+                limits[name] = interface.max_mtu or limits.get(name, 0)
+    return limits
 
 
 def _with_recorded_hosts(state: SiteState, recorded: Mapping[str, RecordedState]) -> SiteState:

@@ -29,11 +29,9 @@ from ..procedures.instructions.requirements import (
     VotesRequirement,
 )
 from ..procedures.ordering.assessments import assessment_of
-from ..procedures.ordering.kernel_state import has_new_mtu
-from ..procedures.ordering.restarts import decide_restarts
-from ..procedures.ordering.steps import StepAction, StepTransition
 from ..procedures.ordering.transients import port_vlans
 from .observation import StepResult
+from .read_backs import lost_settings
 
 
 def failing_checks(instructions: Instructions, result: StepResult) -> Iterator[str]:
@@ -67,35 +65,9 @@ def _problem(required: Requirement, device: str, result: StepResult) -> str:  # 
         case DaemonRequirement():
             return _wrong_daemon(required, device, result)
         case ReadBackRequirement():
-            return _lost_setting(device, result.slot.transition)
+            return next(lost_settings(device, result.slot.transition), "")
         case _:
             assert_never(required)
-
-
-def _lost_setting(name: str, transition: StepTransition) -> str:
-    """Describe a setting of a step that the kernel rejects, or that a later command of the step changes."""
-    old, new = transition.before.hosts.get(name), transition.after.hosts.get(name)
-    actions = [operation.action for operation in transition.step.operations if operation.device == name]
-    if old is None or new is None or StepAction.NETWORK not in actions:
-        return ""
-    restarts = decide_restarts(old, new, transition.before)
-    change = restarts.change
-    for interface in change.new.values():
-        parent = change.new.get(interface.parent)
-        if parent and interface.mtu > parent.mtu and has_new_mtu(change.previous(interface.name), interface):
-            return (
-                f"expects the MTU {interface.mtu} on {interface.name} of {name}, which exceeds its parent's"
-            )
-    # ifreload runs all hooks again, after the step has recorded the rules for its check.
-    has_rule_hook = any(entry.command.chain for entry in new.startup_commands)
-    adds_rule = bool(change.hook_rules("added")) or (restarts.may_run_hooks and has_rule_hook)
-    if (
-        adds_rule
-        and not change.needs_no_reload
-        and StepAction.FIREWALL in actions[: actions.index(StepAction.NETWORK)]
-    ):
-        return f"expects the rules that {name} has loaded, but a hook changes them; apply its network first"
-    return ""
 
 
 def _missing_votes(required: VotesRequirement, node: str, result: StepResult) -> str:

@@ -22,6 +22,8 @@ ANY_IFUPDOWN = (Tool.IFUPDOWN, *IFUPDOWN2)
 """The tools that read /etc/network/interfaces."""
 TOOL_CHOICES = {"ifupdown2": IFUPDOWN2, **{tool.value: (tool,) for tool in sorted(ANY_IFUPDOWN)}}
 """The values of ``--network-tool``. The files of the other tools identify them."""
+RECORDED_IFUPDOWN2 = "recorded-ifupdown2"
+"""Stands for the option if the archives show ifupdown2. It does not make a runbook reload all interfaces."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -29,7 +31,7 @@ class Tooling:
     """The tools that may apply the files of a host, and the details of the files that matter only to them."""
 
     specified: str = ""
-    """The value of ``--network-tool``."""
+    """The value of ``--network-tool``, or else the tool that the archives show."""
     candidates: tuple[Tool, ...] = ()
     """Empty for a running state, and for a format whose tools have not been compared."""
     is_guessed: bool = False

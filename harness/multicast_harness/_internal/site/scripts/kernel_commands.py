@@ -138,6 +138,13 @@ class KernelCommand:
         """Whether the command adds a firewall rule or a policy that drops packets."""
         return self.chain is not None and self.verb is not Verb.DELETE and self.target in {"DROP", "REJECT"}
 
+    @property
+    def restoring_tool(self) -> str:
+        """The tool with which the command loads a file of firewall rules, or an empty string."""
+        if self.subject is not Subject.FIREWALL or self.verb is not Verb.LOAD or not self.target:
+            return ""
+        return self.argv[0].partition("-")[0]
+
     def is_same_entry(self, other: KernelCommand) -> bool:
         """Return whether two commands may refer to the same entry or setting."""
         if self.subject is not other.subject or Verb.LOAD in {self.verb, other.verb}:

@@ -260,7 +260,7 @@ def with_changed_files(old: Site, folder: str, changed: Mapping[str, Member]) ->
         inputs=inputs,
         given=members,
         arguments=arguments,
-        parser=FileParser(old.options.network_tool),
+        parser=FileParser(old.parser.network_tool),
         file_keys=mover.file_keys,
     )
 

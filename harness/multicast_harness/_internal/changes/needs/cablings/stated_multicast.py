@@ -145,7 +145,7 @@ def _snooping_conditions(state: SiteState) -> dict[str, object]:
     for name, address in multicast_members(state).items():
         firewall = state.firewall(name)
         sources = _unknown_query_sources(address)
-        found = membership_filter(name, firewall, address, group, sources) if firewall else None
+        found = membership_filter(state.hosts[name], firewall, address, group, sources) if firewall else None
         if found is not None:
             conditions[f"the IGMP rules of {name}"] = found.commands
     return conditions

@@ -87,6 +87,27 @@ class _HostChange:
             unexplained = [need for flow, need in opened.items() if booted.passes(flow)]
             if unexplained:
                 yield from self._scripts(Subject.FIREWALL, f"the rule that breaks {unexplained[0]}")
+                return
+        if old_members:
+            yield from self._uncollected_rule_files(opened, old_members)
+
+    def _uncollected_rule_files(
+        self, opened: Mapping[HostFlow, str], members: Sequence[Member]
+    ) -> Iterator[ReturningFault]:
+        """Yield the hooks that load an unknown file with a tool whose rules the change edits."""
+        old, new = self._old.firewalls.get(self._name), self._new.firewalls.get(self._name)
+        if old is None or new is None:
+            return
+        edited_tools = {tool for tool, _ in set(old.contents) - set(new.contents)}
+        collected = {member.path for member in members}
+        need = next(iter(opened.values()))
+        for file, line, command in self._after:
+            if command.restoring_tool in edited_tools and command.target not in collected:
+                reason = (
+                    f"this hook loads an uncollected rule file, and may break {need} again {_WHEN}; "
+                    "make the same change in that file"
+                )
+                yield ReturningFault(file.name, line.number, reason)
 
     def included_chains(self) -> Iterator[ReturningFault]:
         """Yield the line that includes other nft files, if a live rule opens a chain that they may define."""

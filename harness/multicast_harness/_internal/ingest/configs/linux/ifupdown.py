@@ -10,7 +10,13 @@ import re
 from collections.abc import Mapping, Sequence
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
-from multicast_harness._internal.site.host_settings.tools import ANY_IFUPDOWN, IFUPDOWN2, TOOL_CHOICES, Tool
+from multicast_harness._internal.site.host_settings.tools import (
+    ANY_IFUPDOWN,
+    IFUPDOWN2,
+    RECORDED_IFUPDOWN2,
+    TOOL_CHOICES,
+    Tool,
+)
 from ..base.line_coverage import LineStatus
 from ..syntax.continuation_lines import join_continuations
 from .commands import parse_command_line as take_command
@@ -94,7 +100,9 @@ def _describe_tools(host: Host, lines: Sequence[Line]) -> None:
     keys = {line.text.split(maxsplit=1)[0] for line in lines if line.text.strip()}
     is_old_notation = "bridge_ports" in keys and "bridge-ports" not in keys
     is_current_proxmox = any(name.startswith("vmbr") for name in host.links) and not is_old_notation
-    if tooling.specified:
+    if tooling.specified == RECORDED_IFUPDOWN2:
+        tooling.candidates = IFUPDOWN2
+    elif tooling.specified:
         tooling.candidates = TOOL_CHOICES[tooling.specified]
     elif any(_IDENTIFIES_IFUPDOWN2.match(line.text) for line in lines):
         tooling.candidates = IFUPDOWN2

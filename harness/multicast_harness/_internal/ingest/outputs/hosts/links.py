@@ -184,6 +184,7 @@ def _interface(link: LinkRecord, where: str, at: Place, *, lists_all: bool) -> I
         duplicates=tuple(address for address, options in addresses.items() if "dadfailed" in options),
         carrier_changes=number_of(child(link.counters, "tx"), "carrier_changes"),
         altnames=link.altnames,
+        max_mtu=link.max_mtu,
     )
 
 

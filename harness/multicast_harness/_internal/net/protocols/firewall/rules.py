@@ -32,6 +32,7 @@ _SEE_FRAGMENTS = {4: frozenset({"prerouting"}), 6: frozenset({"prerouting", "inp
 These hooks see whole packets if conntrack has reassembled the fragments first (at priority -400).
 """
 _SIMULATED_PROTOCOLS = (ICMP, IGMP, UDP, ICMPV6)
+_ETHER_TYPES = frozenset({"ip", "ip6", "arp"})
 _BELOW_LIMITS = FlowContext(is_worst_case=False)
 
 
@@ -290,7 +291,8 @@ class Ruleset:
         for chains in self._tables:
             family, name = self._table_keys[id(chains)]
             if family == "bridge":
-                tables["inet", name] = chains
+                for ether_type in ("ip", "ip6"):
+                    tables[ether_type, name] = _for_ether_type(chains, ether_type)
         return Ruleset(tables) if tables else None
 
     @property
@@ -506,6 +508,27 @@ def loops(tables: Tables) -> Iterator[FirewallRule]:
                     yield rule
                 elif rule.target in chains and rule.target not in finished:
                     path[rule.target] = iter(chains[rule.target].rules)
+
+
+def _for_ether_type(chains: Mapping[str, Chain], ether_type: str) -> dict[str, Chain]:
+    """Return the chains of a bridge table with the result of each ``ether type`` match for one IP version."""
+    settled = {}
+    for name, chain in chains.items():
+        rules = []
+        for rule in chain.rules:
+            matches = (_settle_ether_type(match, rule, ether_type) for match in rule.unknown_matches)
+            rules.append(replace(rule, unknown_matches=tuple(matches)))
+        settled[name] = replace(chain, rules=rules)
+    return settled
+
+
+def _settle_ether_type(match: UnknownMatch, rule: FirewallRule, ether_type: str) -> UnknownMatch:
+    if match.tokens != ("ether", "type") or not match.values or not _ETHER_TYPES.issuperset(match.values):
+        return match
+    matches_arp = ("arp" in match.values) is not match.negated
+    if matches_arp and ether_type == "ip" and rule.action is Action.DROP:
+        return match  # IPv4 depends on ARP, which is not traced.
+    return replace(match, usual=ether_type in match.values)
 
 
 def _uses_conntrack(tables: Tables, families: frozenset[str]) -> bool:

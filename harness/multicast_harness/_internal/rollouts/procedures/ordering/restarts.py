@@ -16,7 +16,7 @@ from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.site.host_files import HostFile
-from multicast_harness._internal.site.host_settings.tools import Tool
+from multicast_harness._internal.site.host_settings.tools import TOOL_CHOICES, Tool
 from .kernel_state import NetworkChange
 
 
@@ -198,7 +198,7 @@ def _tool(path: str, change: NetworkChange, *, is_proxmox: bool, corosync_versio
     tool = usual_tool(path)
     assert tool is not None
     specified = change.after.device.tooling.specified
-    if tool is NetworkTool.IFUPDOWN and specified:
+    if tool is NetworkTool.IFUPDOWN and specified in TOOL_CHOICES:
         return tool if specified == Tool.IFUPDOWN else NetworkTool.IFUPDOWN2
     # The releases with an older corosync do not install ifupdown2, and ifup exists with either package.
     may_be_ifupdown2 = tool is NetworkTool.IFUPDOWN and corosync_version >= CURRENT_VERSION

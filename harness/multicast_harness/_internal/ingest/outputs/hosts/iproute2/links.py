@@ -162,6 +162,12 @@ class LinkRecord(Item):
         return f"{self.name}:"
 
     @property
+    def max_mtu(self) -> int:
+        """The largest MTU that the driver accepts, or 0 if it is unknown or unlimited."""
+        limit = self.general.get("maxmtu", "")
+        return int(limit) if re.fullmatch(r"[0-9]{1,10}", limit) else 0
+
+    @property
     def mac(self) -> str:
         """The Ethernet address, or an empty string if there is none."""
         address = self.general.get("address", "").lower()
