@@ -192,6 +192,7 @@ def bridged_state(folder, rule):
     [
         ("ether saddr 02:00:00:00:00:01 drop", "unknown"),
         ('iifname "tap*" ether saddr != 02:00:00:00:00:01 drop', "healthy"),
+        ("ether daddr 01:80:c2:00:00:00 drop", "healthy"),
         ("ether type arp drop", "unknown"),
         ("ether type != { ip, arp } drop", "healthy"),
         ("ether type ip drop", "broken"),

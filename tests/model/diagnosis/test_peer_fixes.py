@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import check_change, diagnose_case, rehearse, write_fix
-from multicast_harness._internal.case.choice import choose_fix, create_ranking
+from multicast_harness._internal.case.choice import _as_verified_proposal, choose_fix, create_ranking
 from multicast_harness._internal.case.presentation.content import CaseFix
 from multicast_harness._internal.case.proposals import Proposal
 from multicast_harness._internal.case.site_needs import SiteNeeds
@@ -186,3 +186,15 @@ def test_verified_fix_that_impairs_a_need_is_replaced() -> None:
     ranking = create_ranking(site, case.reading, may_search=True)
     fix, _ = choose_fix([verified], ranking, case.reading, case.simulation)
     assert [patch.file for patch in fix.change.edits] == [conf.as_posix()]
+
+
+def test_fix_is_verified_if_its_parts_equal_a_verified_proposal() -> None:
+    break_site("homelab-single-nic", f"pve1/{INTERFACES}", "44.11/24", "45.11/24")
+    site, case = load_site(["old"]), diagnose_case(["old"], lab=False)
+    ranking = create_ranking(site, case.reading, may_search=True)
+    chosen = ranking.evaluate(case.fix.parts)
+    equal = Proposal(fix=CaseFix(text="", is_verified=True, change=case.fix.parts[0].fix.change))
+    commands = HostCommands(device="pve1", commands=("ip link set dev vmbr0 mtu 1400",))
+    other = Proposal(fix=CaseFix(text="", is_verified=True, change=SiteChange(edits=(commands,))))
+    assert _as_verified_proposal(chosen, [other, equal], ranking).parts == (equal,)
+    assert _as_verified_proposal(chosen, [other], ranking) is chosen

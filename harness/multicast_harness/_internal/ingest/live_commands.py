@@ -30,6 +30,7 @@ from .bundles import InputFileError
 LIVE_NETWORK, LIVE_FIREWALL = "/running-network.commands", "/running-firewall.commands"
 _FLAGS = {"multicast": ("MULTICAST", "on"), "arp": ("NOARP", "off")}
 """The flag of each option of an interface, and the value that sets it."""
+_RAW_CHAINS = ("PREROUTING", "OUTPUT")
 _ENTRIES = frozenset({Subject.NEIGHBOUR, Subject.QDISC, Subject.FILTER, Subject.FDB})
 
 
@@ -286,7 +287,13 @@ def with_inserted_rule(text: str, command: str) -> str | None:
     own = [
         rule for rule in parse_rule_lines(tool, lines) if rule.place == (family or rule.family, table, chain)
     ]
-    return "\n".join(insert_first(lines, own, address.file_line(added))) if own else None
+    if own:
+        return "\n".join(insert_first(lines, own, address.file_line(added)))
+    if tool in {"iptables", "ip6tables"} and table == "raw" and chain in _RAW_CHAINS and "*raw" not in lines:
+        # iptables creates a built-in table when it is first used.
+        declarations = [f":{name} ACCEPT [0:0]" for name in _RAW_CHAINS]
+        return "\n".join((*text.splitlines(), "*raw", *declarations, address.file_line(added), "COMMIT", ""))
+    return None
 
 
 def insert_first(lines: Sequence[str], chain: Sequence[RuleLine], added: str) -> list[str]:

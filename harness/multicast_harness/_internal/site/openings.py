@@ -28,6 +28,8 @@ MANAGED_TABLES = {
     "firewalld": "firewalld owns this table; add an equivalent rule with firewall-cmd instead",
 }
 """The nftables tables that must be changed through their front end, with a warning for direct changes."""
+NOTRACK_TABLE = "untracked_cluster"
+"""The nftables table with which a fix exempts traffic from connection tracking."""
 TRANSLATED_ZONES = "-A INPUT_ZONES -m conntrack"
 """The start of a rule that only the importer's translation of the files of firewalld contains."""
 _PROTOCOLS = {ICMP: "icmp", IGMP: "igmp", TCP: "tcp", UDP: "udp", ICMPV6: "ipv6-icmp"}

@@ -78,6 +78,8 @@ class ConnectionOutcome:
     mtu: int = 0
     place: tuple[str, int] | None = None
     needs_tracking: bool = False
+    is_translated: bool = False
+    """Whether source NAT breaks the connection, which it does only if the sender opens it."""
     remedy: str = ""
     """The input that would decide an unknown outcome, if the user can always provide it."""
     routes: tuple[TracedRoute, ...] = field(default=(), compare=False, repr=False)

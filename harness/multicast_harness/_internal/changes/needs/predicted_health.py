@@ -11,6 +11,7 @@ from itertools import combinations
 
 from multicast_harness._internal.health.comparison import (
     DEVICE,
+    PROGRESS,
     RING,
     Aspect,
     HealthPattern,
@@ -33,6 +34,10 @@ def predict_pattern(assessment: Assessment) -> HealthPattern:
     state = assessment.state
     is_complete = state.running.keys() == state.files.keys()
     holds = {RING: is_complete and assessment.membership.is_whole}
+    # An absent node explains an incomplete ring, but not a stall of the remaining nodes.
+    lacks_only_absent = not is_complete and state.off.issuperset(state.files.keys() - state.running.keys())
+    if lacks_only_absent and forms_ring(assessment):
+        holds[PROGRESS] = True
     holds.update(_peers(assessment))
     for key, value in _deliveries(assessment):
         holds[key] = value and holds.get(key, True)
@@ -46,6 +51,12 @@ def loses_large_packets(assessment: Assessment) -> bool:
         if link is not None and outcome.health is Health.BROKEN and outcome.mtu:
             return True
     return False
+
+
+def translating_nodes(assessment: Assessment) -> set[str]:
+    """Return the nodes whose source NAT breaks a link of corosync."""
+    connections = (connection for _, connection in _connections(assessment.state))
+    return {connection.sender for connection in connections if assessment.outcome(connection).is_translated}
 
 
 def forms_ring(assessment: Assessment) -> bool:

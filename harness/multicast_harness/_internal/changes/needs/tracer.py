@@ -22,6 +22,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.hosts import TUNNELS
 from multicast_harness._internal.site.link_rules import Segment
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
+from .filters.source_nat import translated_source
 from .hops import HostHop, PortHop
 from .packets import denies_addresses, denies_packet, describe_packet, first_packet, reply_to
 from .switching import AccessList, ActivePort, Switching, outer_tag
@@ -172,6 +173,8 @@ class Tracer:
         if is_symmetric:
             variants.append(replace(request, state=State.ESTABLISHED))
         self._check_firewalls(sender, receiver, forward_path, variants)
+        if translated := translated_source(self._firewall(sender), connection, forward_path.interfaces[0]):
+            return translated
         if connection.protocol == TCP:
             self._check_firewalls(receiver, sender, return_path, [reply])
             self._check_firewalls(sender, receiver, forward_path, [replace(request, state=State.ESTABLISHED)])

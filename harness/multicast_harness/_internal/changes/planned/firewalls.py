@@ -15,9 +15,9 @@ from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import INCLUDE
 from multicast_harness._internal.ingest.rule_files import rule_files
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
+from multicast_harness._internal.net.protocols.firewall.rules import Effect, FirewallRule
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
-from multicast_harness._internal.site.openings import ChainAddress, Manager, parse_insertion
+from multicast_harness._internal.site.openings import NOTRACK_TABLE, ChainAddress, Manager, parse_insertion
 from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
 from .files import NoPatchError, PlannedFiles, device_path
 from .hooks import override_dropping_hooks
@@ -47,6 +47,9 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     If only the running host has the chain, the command itself becomes a part of the fix. It also
     accompanies the edit of a file that should not be reloaded.
     """
+    if argv[:2] == ["nft", "add"] and argv[4:5] == [NOTRACK_TABLE]:
+        _append_nft_command(files, host, argv)
+        return
     insertion = parse_insertion(argv)
     if insertion is None:
         raise NoPatchError(f"no file setting is known for `{shlex.join(argv)}`")
@@ -75,10 +78,34 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
             override_dropping_hooks(files, host, argv, is_saved=True)
             return
     # The absence of a rule file shows nothing if the archive lacks the host's other configuration too.
-    if not network_files(members) or listing is None:
+    # A hook would restore a translation at boot, so its bypass must be saved.
+    if not network_files(members) or listing is None or "--notrack" in argv:
         raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
     files.add_live_commands(host, LIVE_FIREWALL, [command])
     override_dropping_hooks(files, host, argv, is_saved=False)
+
+
+def _append_nft_command(files: PlannedFiles, host: str, argv: Argv) -> None:
+    """Add a command that builds a separate table to the nft file with the NAT rules. Raises NoPatchError."""
+    for member in _rule_files(files, host, "nft"):
+        lines = files.text(member).splitlines()
+        rules = [rule for line in parse_rule_lines("nft", lines) for rule in line.parsed]
+        if any(rule.effect is Effect.TRANSLATES for rule in rules):
+            files.update(member, "\n".join((*_with_nft_object(lines, argv), "")), host)
+            return
+    raise NoPatchError(f"no file in the input loads the NAT rules of {host}")
+
+
+def _with_nft_object(lines: Sequence[str], argv: Argv) -> list[str]:
+    """Add a table to the end of a file, a chain to the last table, or a rule to the last chain."""
+    match argv[2:]:
+        case ["table", family, table]:
+            return [*lines, f"table {family} {table} {{", "}"]
+        case ["chain", _, _, chain, definition]:
+            body = f"\t\t{definition.strip('{ }')} policy accept;"
+            return [*lines[:-1], f"\tchain {chain} {{", body, "\t}", *lines[-1:]]
+        case _:
+            return [*lines[:-2], "\t\t" + " ".join(argv[6:]), *lines[-2:]]
 
 
 def _avoids_reload(files: PlannedFiles, file: Member, listing: Member, address: ChainAddress) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from ipaddress import ip_interface
@@ -11,7 +12,7 @@ from itertools import product
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
 from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
-from multicast_harness._internal.net.protocols.firewall.packet_state import IpSet
+from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet
 from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS, Ruleset, TooManyRulesError
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from .loading import LabRules
@@ -107,6 +108,27 @@ class NodeFirewall:
             if decision.passes and not any(on_port.passes for on_port in on_ports):
                 decision = replace(on_ports[0], passes=None)
         return decision
+
+    def source_translation(self, packet: Packet) -> Decision | None:
+        """Return the rule that certainly replaces the source of the first packet of a flow, or None."""
+        if not self._translates_sources:
+            return None
+        own = (*(self._addresses or ()), ip_interface(packet.source))
+        for rules in self._filters:
+            context = FlowContext(sets=rules.sets, is_worst_case=False)
+            with suppress(TooManyRulesError):  # ``decide`` reports such rules.
+                for result in rules.ruleset.local_results(Direction.OUT, packet, own, context):
+                    if (rule := result.translation) and rule.unknown_action:
+                        is_replaced = rule.unknown_action.replaces_source(str(packet.source))
+                        return rules.explain(rule.line) if is_replaced else None
+        return None
+
+    @cached_property
+    def _translates_sources(self) -> bool:
+        for rules in self._filters:
+            if any(chain.translates for chain, _ in rules.ruleset.base_chains(4, "postrouting")):
+                return True
+        return False
 
     @cached_property
     def bridge_filters(self) -> list[Filter]:

@@ -16,6 +16,7 @@ from multicast_harness._internal.site.linux_commands import LinuxCommand, comman
 from multicast_harness._internal.site.openings import (
     ADDRESS_RESOLUTION,
     MEMBERSHIP,
+    NOTRACK_TABLE,
     PATH_MTU_DISCOVERY,
     ChainAddress,
     Manager,
@@ -30,7 +31,6 @@ _IPTABLES = {"ip": "iptables-nft", "ip6": "ip6tables-nft"}
 _TABLES = frozenset({"filter", "nat", "mangle", "raw", "security"})
 _MIN_MTU = 1280
 _STALE_NAT = "delete the translated connections with `conntrack -D -p udp`, because they outlive the rule"
-_NOTRACK_TABLE = "untracked_cluster"
 _NOTRACK_HOOKS = ("prerouting", "output")
 
 
@@ -161,7 +161,7 @@ def _raw_exemption(culprit: BlockingRule, hook: str, paths: Sequence[Path]) -> E
 
 def _notrack_with_nft(culprit: BlockingRule, paths: Sequence[Path]) -> DeviceChange:
     """Return the change that adds notrack rules in a separate table, which can be deleted as a whole."""
-    table = ("inet", _NOTRACK_TABLE)
+    table = ("inet", NOTRACK_TABLE)
     commands = [command("nft", "add", "table", *table)]
     for hook in _NOTRACK_HOOKS:
         definition = f"{{ type filter hook {hook} priority raw; }}"

@@ -41,11 +41,11 @@ def lasting_repairs(
     if manager is Manager.FIREWALLD and hooks == {"input"}:
         changes += firewalld.move_interface(node, peers, rule, suspect, paths)
     for change in repairs:
-        # A repair with a summary bypasses a translation, which only outlives its rule until a reboot.
+        # A repair with a summary bypasses a translation. Other traffic may need the rule, so it stays.
         is_bypass = bool(change.summary)
         exemption = None if is_bypass else change.exemption
         if manager is None:
-            lasting = _rule_file(node, rule, exemption)
+            lasting = _rule_file(node, rule, exemption, change.summary)
         elif is_bypass:
             lasting = _general_advice(manager)
         elif manager is Manager.FAIL2BAN and exemption is not None:
@@ -185,14 +185,16 @@ def _docker(exemption: Exemption) -> LastingChange | None:
     )
 
 
-def _rule_file(node: RecordedNode, rule: RuleLine, exemption: Exemption | None) -> LastingChange:
-    """Return the change to the file that loads a rule at boot."""
+def _rule_file(node: RecordedNode, rule: RuleLine, exemption: Exemption | None, bypass: str) -> LastingChange:
+    """Return the change to the file that loads a rule at boot. ``bypass`` describes the repair of NAT."""
+    effect = "translates" if bypass else "drops"
     if exemption is not None:
         action = f"add these lines before the other rules of chain {rule.chain}"
         tool = exemption.chain.tool
         lines = _file_rules(exemption, rule.chain)
     else:
-        action = "remove the rule" if rule.is_rule else f"set the policy of {rule.chain} to accept"
+        removal = "remove the rule" if rule.is_rule else f"set the policy of {rule.chain} to accept"
+        action = bypass or removal
         tool = rule.tool
         lines = ()
     without_back_end = tool.partition("-")[0]  # For example, iptables-nft reads the files of iptables.
@@ -200,7 +202,7 @@ def _rule_file(node: RecordedNode, rule: RuleLine, exemption: Exemption | None) 
         for in_file in parse_rule_lines(tool, file_lines):
             if _is_same_rule(in_file, rule):
                 return LastingChange(
-                    text=f"in {path}, whose line {in_file.line} drops the traffic, {action}",
+                    text=f"in {path}, whose line {in_file.line} {effect} the traffic, {action}",
                     lines=lines,
                     owner=SettingOwner.RULE_FILE,
                     path=path,

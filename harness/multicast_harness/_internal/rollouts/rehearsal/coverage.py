@@ -29,6 +29,7 @@ from multicast_harness._internal.plan.types.fencing import FencingKind, FencingP
 from multicast_harness._internal.site.corosync_keys import ChangeEffect, Trait, has_trait
 from ..procedures.ordering.steps import StepAction, StepTransition
 from ..procedures.ordering.transients import restarts_link
+from .firewall_coverage import untracking_lines
 from .host_coverage import (
     applied_changes,
     is_applied_live,
@@ -72,6 +73,7 @@ def without_applied(result: CheckResult, sites: Sequence[Site], states: Sequence
 def _applied_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> set[Place]:
     """Return the lines whose whole effect the replica reproduces."""
     applied = {*path_lines(old), *path_lines(new), *_host_lines(sites, old, new)}
+    applied.update(untracking_lines(old, new))
     applied.difference_update(partly_applied_lines(old, new))
     # The replica lacks the second ring of corosync 2, to which any changed line may belong.
     if not (has_redundant_ring(old.config) or has_redundant_ring(new.config)):

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring
+from multicast_harness._internal.changes.needs.predicted_health import forms_ring, translating_nodes
 from multicast_harness._internal.changes.needs.state import (
     SiteState,
     link_addresses,
@@ -50,6 +50,7 @@ from .token_limits import FEWER_ROTATIONS, PACED_TOKEN, idle_rotation_section, m
 CLUSTER = "cluster"
 
 _SHUTDOWN_S = 2.0
+_HEAD_START_S = 3
 _JOIN_S = 5
 """The time within which corosync joins its group."""
 _HOST_SYSCTLS = (
@@ -216,6 +217,10 @@ class RehearsalScenario:
         if ageing_s:
             start_times = dict.fromkeys(start.running, duration(ageing_s))
             section["starts"] = OneLine(start_times)
+        elif first_senders := translating_nodes(self.assessments[0]):
+            # NAT does not apply to a connection that the peer has opened.
+            later = [node for node in start.running if node not in first_senders]
+            section["starts"] = OneLine(dict.fromkeys(later, duration(_HEAD_START_S)))
         quorum_server = _quorum_server(self._states)
         if quorum_server:
             section["quorum_device"] = quorum_server

@@ -236,10 +236,8 @@ class HostFirewalls:
         is_ring = flow.purpose is Purpose.CLUSTER and flow.is_outgoing and bool(flow.source)
         for result in results if is_ring else ():
             if result.translation and (action := result.translation.unknown_action):
-                with suppress(ValueError):  # The rule specifies neither an IPv4 address nor a range.
-                    ends = [IPv4Address(end) for end in action.source.split("-")]
-                    if not ends[0] <= IPv4Address(flow.source) <= ends[-1]:
-                        return self._cite(flow, Extent.TRANSLATED, result, result.translation)
+                if action.replaces_source(flow.source):
+                    return self._cite(flow, Extent.TRANSLATED, result, result.translation)
                 break
         return None
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import lru_cache
+from ipaddress import IPv4Address
 from typing import assert_never
 
 from .conditions import AnyOf, Condition, Field, MatchKind, UnknownMatch, simple_conditions
@@ -32,6 +33,8 @@ _SEE_FRAGMENTS = {4: frozenset({"prerouting"}), 6: frozenset({"prerouting", "inp
 These hooks see whole packets if conntrack has reassembled the fragments first (at priority -400).
 """
 _SIMULATED_PROTOCOLS = (ICMP, IGMP, UDP, ICMPV6)
+_CONTROL_ADDRESSES = ("01:80:c2:", "01:00:0c:")
+"""The destinations of STP, LACP, LLDP and Cisco's protocols, to which no IP packet is sent."""
 _ETHER_TYPES = frozenset({"ip", "ip6", "arp"})
 _BELOW_LIMITS = FlowContext(is_worst_case=False)
 
@@ -91,6 +94,14 @@ class UnknownAction:
     effect: Effect
     fields: frozenset[Field] = frozenset()
     source: str = ""
+
+    def replaces_source(self, address: str) -> bool:
+        """Return whether the action certainly gives a packet from an IPv4 address another source."""
+        try:
+            ends = [IPv4Address(end) for end in self.source.split("-")]
+            return not ends[0] <= IPv4Address(address) <= ends[-1]
+        except ValueError:  # The rule specifies neither an IPv4 address nor a range.
+            return False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -462,7 +473,7 @@ class PacketWalk:
                 self._state.uncertain |= modified_fields(rule)
                 if rule.effect is Effect.TRANSLATES:
                     result.accept, goes_on = result.accept or rule, False
-                    result.translation = rule if sure else None
+                    result.translation = rule if sure and self._state.tracked else None
                 elif rule.effect is Effect.DECIDES:
                     result.accept, result.drop, may_return = result.accept or rule, result.drop or rule, True
             case Action.NOTHING:
@@ -511,18 +522,21 @@ def loops(tables: Tables) -> Iterator[FirewallRule]:
 
 
 def _for_ether_type(chains: Mapping[str, Chain], ether_type: str) -> dict[str, Chain]:
-    """Return the chains of a bridge table with the result of each ``ether type`` match for one IP version."""
+    """Return the chains of a bridge table with the results of its Ethernet matches for one IP version."""
     settled = {}
     for name, chain in chains.items():
         rules = []
         for rule in chain.rules:
-            matches = (_settle_ether_type(match, rule, ether_type) for match in rule.unknown_matches)
+            matches = (_settle_match(match, rule, ether_type) for match in rule.unknown_matches)
             rules.append(replace(rule, unknown_matches=tuple(matches)))
         settled[name] = replace(chain, rules=rules)
     return settled
 
 
-def _settle_ether_type(match: UnknownMatch, rule: FirewallRule, ether_type: str) -> UnknownMatch:
+def _settle_match(match: UnknownMatch, rule: FirewallRule, ether_type: str) -> UnknownMatch:
+    if match.tokens == ("ether", "daddr") and match.values:
+        is_control = all(value.startswith(_CONTROL_ADDRESSES) for value in match.values)
+        return replace(match, usual=False) if is_control else match
     if match.tokens != ("ether", "type") or not match.values or not _ETHER_TYPES.issuperset(match.values):
         return match
     matches_arp = ("arp" in match.values) is not match.negated

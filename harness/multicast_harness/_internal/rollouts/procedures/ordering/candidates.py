@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from .procedures import RolloutProcedure, with_device_removed, with_full_stop, with_temporary_link
+from .procedures import (
+    RolloutProcedure,
+    with_device_removed,
+    with_full_stop,
+    with_outsiders_stopped,
+    with_temporary_link,
+)
 from .search import Goal, OrderSearch
 from .steps import final_state
 from .syntax import StepParser
@@ -56,6 +62,9 @@ def alternatives(
     without_device = with_device_removed(parser, start, goal)
     if without_device:
         yield AlternativeProcedure(without_device, is_order=True)
+    without_outsiders = with_outsiders_stopped(parser, start, goal)
+    if without_outsiders:
+        yield AlternativeProcedure(without_outsiders, is_order=False)
     first_with_link = next(with_temporary_link(parser, start, goal), None)
     if first_with_link:
         yield AlternativeProcedure(first_with_link, is_order=False)

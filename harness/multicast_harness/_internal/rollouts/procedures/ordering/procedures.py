@@ -57,6 +57,29 @@ class _StepRecorder:
         self.transitions.append(perform(self.state, step))
 
 
+def with_outsiders_stopped(parser: StepParser, start: SiteState, goal: Goal) -> RolloutProcedure | None:
+    """Return a repair during which the nodes without quorum are stopped, or None if there is no safe one.
+
+    A node that reaches only some members of a working ring can stall that ring until the repair is complete.
+    """
+    membership = assessment_of(start).membership
+    outsiders = [node for node in start.running if node not in membership.quorate]
+    if not outsiders or not membership.quorate or not is_same_config(start.config, goal.config):
+        return None
+    rollout = _StepRecorder(parser, start)
+    rollout.add("stop", "corosync", "on", *outsiders)
+    for name in {**start.switches, **goal.state.switches}:
+        if differences.switch_differs(start, goal.state, name):
+            rollout.add(goal.verb, name)
+    for words in _host_steps(rollout.state, goal.state):
+        rollout.add(goal.verb, *words)
+    remainder = OrderSearch(parser, goal).run(rollout.state)
+    transitions = (*rollout.transitions, *remainder.transitions)
+    if remainder.harm or not _is_safe(transitions):
+        return None
+    return RolloutProcedure(title="a stop of corosync on the nodes without quorum", transitions=transitions)
+
+
 def with_temporary_link(parser: StepParser, start: SiteState, goal: Goal) -> Iterator[RolloutProcedure]:
     """Yield the safe orders that first add a corosync link on another network, and finally remove it."""
     old = next(iter(start.running.values()))  # The first running node stands for the whole cluster.
