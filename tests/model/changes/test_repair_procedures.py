@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness import rehearse, write_fix
+from multicast_harness import diagnose_case, rehearse, write_fix
 from multicast_harness._internal.case.site_needs import SiteNeeds
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
@@ -16,7 +16,7 @@ from multicast_harness._internal.rollouts.procedures.ordering.search import Goal
 from multicast_harness._internal.rollouts.procedures.ordering.syntax import StepParser
 from multicast_harness._internal.site.changes import HostCommands, SiteChange
 
-from support.sites.collected_sites import write_site
+from support.sites.collected_sites import DOWN, INTERFACES, interfaces_file, listings, write_site
 
 pytestmark = pytest.mark.slow
 
@@ -102,3 +102,9 @@ def test_absent_node_does_not_explain_a_stalled_ring(tmp_path):
     running = {node: config for node, config in state.running.items() if node != "n3"}
     pattern = predict_pattern(Assessment(replace(state, running=running, off=frozenset({"n3"}))))
     assert pattern.holds[PROGRESS]
+
+
+def test_edit_of_a_file_is_verified_against_the_replayed_state(tmp_path):
+    texts = {INTERFACES: interfaces_file(3, starts=False), **listings(3, DOWN)}
+    fix = diagnose_case(write_site(tmp_path, N3_ALONE, {3: texts}), lab=False).report.fix
+    assert (fix.is_verified, fix.tested_in) == (True, "model")

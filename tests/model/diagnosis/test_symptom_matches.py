@@ -183,3 +183,12 @@ def test_firewall_that_drops_both_directions_receives_only_on_a_tracked_connecti
     assert bool(predicted.differences(observed)) is not is_stateful
     edits = case.simulation.repair.fix.change.edits
     assert {edit.commands[0].split()[2] for edit in edits} == {"INPUT", "OUTPUT"}
+
+
+@pytest.mark.parametrize(("partitions", "is_doubted"), [([(1, 2), (3,)], False), ([(1,), (2,), (3,)], True)])
+def test_fix_of_one_node_is_not_verified_if_its_peers_are_also_apart(tmp_path, partitions, is_doubted):
+    rules = {"iptables-save -c": "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p udp -j DROP\nCOMMIT\n"}
+    case = diagnose(write_site(tmp_path, partitions, {3: rules}, transport="udp"))
+    codes = {entry.code for entry in case.simulation.assumptions}
+    assert (AssumptionCode.START_MISMATCH in codes) is is_doubted
+    assert case.report.fix.is_verified is not is_doubted

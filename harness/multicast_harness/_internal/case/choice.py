@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from ..assumptions import AssumptionKind
 from ..changes.needs.delivery import Health
 from ..changes.needs.running_state import with_daemons
 from ..diagnosis.cause_types import Cause, Level
@@ -123,10 +124,11 @@ def _heals_model(selection: Selection, fix: CaseFix, simulation: Simulation, sit
         return False
     if fixed is None:
         return False
-    # The edits may lead the traffic over a guessed link.
+    # The edits may lead the traffic over a guessed link, which the symptom has not tested.
     known = {entry.reason for entry in failing.plan.assumptions}
     added = [entry for entry in build(fixed).assumptions if entry.reason not in known]
-    return decide((), added, Context(Claim.DIAGNOSIS)).is_passed
+    has_guess = any(entry.kind is AssumptionKind.GUESS for entry in added)
+    return not has_guess and decide((), added, Context(Claim.DIAGNOSIS)).is_passed
 
 
 def _search(

@@ -6,15 +6,17 @@ they are compared with the evidence instead.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
+from itertools import combinations
 from typing import TYPE_CHECKING
 
+from ..assumptions import Assumption, AssumptionCode
 from ..diagnosis.topics.hosts.link_directions import Delivery
 from ..diagnosis.traffic import Traffic
 from ..engine.runner.sensitivity import Unknown, unknown_of, vendor_defaults
 from ..errors import ScenarioError
-from ..health.comparison import HealthPattern
+from ..health.comparison import Aspect, HealthPattern, Property
 from ..health.losses import Losses
 from ..health.measurement import run_differences
 from ..health.symptom import Symptom
@@ -54,6 +56,23 @@ class LossTrace:
         shown = HealthPattern(holds=holds | losses.peer_properties(nodes), onset_s=losses.onset_s)
         differences = run_differences(observed, shown, nodes, (), uses_multicast=True)
         return bool(losses.only_multicast) and not differences
+
+    def unexplained_splits(self, observed: Symptom) -> Iterator[Assumption]:
+        """Yield an assumption if two nodes are apart, although only other nodes lose unicast traffic.
+
+        An unstable ring in the model passes through such a state, so that match is no explanation.
+        """
+        lost = {frozenset(pair) for pair in self.losses.unicast | self.losses.multicast}
+        together = {}
+        for first, second in combinations(self.nodes, 2):
+            if all(({first, node} in lost) == ({second, node} in lost) for node in self.nodes):
+                together[Property.of_pair(Aspect.PEERS, (first, second))] = True
+        shown = HealthPattern(holds=together)
+        splits = run_differences(observed, shown, self.nodes, (), uses_multicast=True)
+        if splits and self.losses.unicast:
+            first, second = splits[0].nodes
+            reason = f"{first} and {second} are apart without a loss in the model; a second fault is possible"
+            yield AssumptionCode.START_MISMATCH.assumption(file="model", reason=reason)
 
 
 def trace_losses(variant: LoadedVariant, plan: Plan, batch: TimedBatch, traffic: Traffic) -> LossTrace | None:

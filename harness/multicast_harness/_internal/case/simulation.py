@@ -224,6 +224,8 @@ def _simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Tim
         is_stall=observed.is_only_stalled,
         is_only_late=predicted.failure is not None and predicted.differences(observed) == [ONSET],
     )
+    if trace is not None and predicted.failure is not None:
+        result = replace(result, assumptions=(*trace.unexplained_splits(observed), *result.assumptions))
     if selection is not None:
         result = _with_selection(result, selection[1])
     if trace is not None and predicted.failure is None and _may_be_filtered(valid, reading, observed):

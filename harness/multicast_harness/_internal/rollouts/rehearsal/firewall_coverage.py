@@ -43,7 +43,8 @@ def _untracks_corosync(rule: FirewallRule, state: SiteState) -> bool:
             ports.add(connection.port)
             addresses.add(int(connection.group or connection.destination))
     has_peer = _is_limited(rule, Field.SOURCE, addresses) or _is_limited(rule, Field.DESTINATION, addresses)
-    return has_peer and _is_limited(rule, Field.DESTINATION_PORT, ports)
+    port_fields = (Field.DESTINATION_PORT, Field.DESTINATION_PORT_BYTES)
+    return has_peer and any(_is_limited(rule, field, ports) for field in port_fields)
 
 
 def _is_limited(rule: FirewallRule, field: Field, values: set[int]) -> bool:
