@@ -70,7 +70,7 @@ def _uncollected_file(hook: StartupCommand, name: str, start: SiteState, site: S
 
 def _enables_traffic(table: Table) -> bool:
     """Return whether a table has an exception to a drop, or a rule that alters packets, as NAT does."""
-    actions = set()
+    actions: set[Action] = set()
     for chain in table.chains.values():
         actions.update(rule.action for rule in chain.rules)
         if chain.hook and not chain.accepts:
