@@ -20,6 +20,7 @@ from .bundles.service_files import all_files, firewalld_item, is_proxmox_file
 from .draft.firewall.rule_texts import listing_of
 from .file_keys import file_key
 from .file_parser import FileParser, digest_of
+from .included_rules import INCLUDED_FILE
 from .live_commands import LIVE_FIREWALL, LIVE_NETWORK, with_inserted_rule
 from .load import Site
 from .outputs.firewall.nft_scripts import FLUSH_RULESET, INCLUDE
@@ -61,6 +62,8 @@ def apply_edits(old: Site, new: Site) -> tuple[Site, Site]:
     for member in edits.edited:
         if member.snapshot is not None and member.path in _LISTINGS:
             old, new = _with_loaded_rules(old, new, member)
+        elif member.snapshot is not None and INCLUDED_FILE.fullmatch(member.path):
+            old, new = _with_saved_include(old, new, member)
     for member in live:
         if member.path == LIVE_FIREWALL:
             old, new = _with_live_rules(old, new, member)
@@ -75,8 +78,9 @@ def _with_network_tool(site: Site, tool: str) -> Site:
 def saves_live_rules(path: str, old: str, new: str, commands: Iterable[str]) -> bool:
     """Return whether a rule file only gains the rules that live commands insert, and so needs no reload."""
     expected = old
+    listing = _LISTINGS.get("/etc/nftables.conf" if INCLUDED_FILE.fullmatch(path) else path)
     for command in commands:
-        if _listing_command(command).replace("-legacy", "") == _LISTINGS.get(path):
+        if _listing_command(command).replace("-legacy", "") == listing:
             expected = with_inserted_rule(expected, command) or expected
     return expected != old and expected.splitlines() == new.splitlines()
 
@@ -356,6 +360,16 @@ def _with_loaded_rules(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
     if old_file is not None:
         old = _without(old, {old_file.name})
     return old, new
+
+
+def _with_saved_include(old: Site, new: Site, file: Member) -> tuple[Site, Site]:
+    """Accept an included file that only gains the live rules. The change check reports any other edit."""
+    old_file = _files_by_host(old).get((file.host, file.path))
+    if old_file is None or not _is_only_saved(old_file, file, new.live_commands):
+        return old, new
+    old = replace(old, edited_rule_files=(*old.edited_rule_files, old_file))
+    new = replace(new, edited_rule_files=(*new.edited_rule_files, file))
+    return _without(old, {old_file.name}), _without(new, {file.name})
 
 
 def _with_file_as_listing(site: Site, file: Member, command: str) -> Site:

@@ -180,6 +180,9 @@ _RULE_FILES = (
     "/etc/sysconfig/ip6tables",
     "/etc/nftables.conf",
     "/etc/sysconfig/nftables.conf",
+    "/etc/nftables/*.nft",
+    "/etc/nftables.d/*.nft",
+    "/etc/nftables.d/*.conf",
     "/etc/ufw/before.rules",
     "/etc/ufw/before6.rules",
 )

@@ -33,6 +33,8 @@ NFT_ACCEPT = "nft insert rule inet filter input udp dport 5405 accept"
 FLUSHING = {NFT_FILE: f"flush ruleset\n{NFT}", LIST: NFT}
 DOCKER = "*filter\n:FORWARD DROP [0:0]\n:DOCKER - [0:0]\n-A FORWARD -i docker0 -j ACCEPT\nCOMMIT\n"
 LIBVIRT = "table ip libvirt_network {\n chain guest_nat {\n  ip saddr 192.168.122.0/24 masquerade\n }\n}\n"
+PART = "/etc/nftables.d/filter.nft"
+IN_PARTS = {NFT_FILE: 'flush ruleset\ninclude "/etc/nftables.d/*.nft"\n', PART: NFT, LIST: NFT}
 
 
 def plan(folder, texts, command):
@@ -46,7 +48,8 @@ def patched_paths(change):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("texts", "command", "path"), [(WITH_JAIL, ACCEPT, RULES_V4), (WITH_INCLUDE, NFT_ACCEPT, NFT_FILE)]
+    ("texts", "command", "path"),
+    [(WITH_JAIL, ACCEPT, RULES_V4), (WITH_INCLUDE, NFT_ACCEPT, NFT_FILE), (IN_PARTS, NFT_ACCEPT, PART)],
 )
 def test_rule_is_inserted_and_saved_without_a_reload(tmp_path, texts, command, path):
     site, change = plan(tmp_path, texts, command)
@@ -120,3 +123,24 @@ def test_new_rule_file_is_doubted_if_it_discards_the_rules_of_docker(tmp_path):
     old = write_site(tmp_path / "old", overrides={3: {SAVE: DOCKER}})
     new = write_fix(tmp_path / "new", {f"n3{RULES_V4}": "*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n"})
     assert [entry.line for entry in mcast.check_change(old, new).unverified] == [4]
+
+
+def test_file_that_is_not_included_is_not_edited(tmp_path):
+    _, change = plan(tmp_path, IN_PARTS | {NFT_FILE: 'include "/etc/nftables/*.nft"\n'}, NFT_ACCEPT)
+    assert patched_paths(change) == {LIVE_FIREWALL}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("protocol", "is_doubted"), [("icmp", False), ("igmp", True)])
+def test_included_file_is_doubted_unless_it_only_gains_the_live_rule(tmp_path, protocol, is_doubted):
+    old = write_site(tmp_path / "old", [(1, 2), (3,)], {3: IN_PARTS})
+    saved = with_inserted_rule(NFT, NFT_ACCEPT).replace("icmp", protocol)
+    new = write_fix(tmp_path / "new", {f"n3{PART}": saved, f"n3{LIVE_FIREWALL}": f"{NFT_ACCEPT}\n"})
+    assert bool(mcast.check_change(old, new).unverified) is is_doubted
+
+
+@pytest.mark.slow
+def test_unused_example_file_is_not_a_firewall(tmp_path):
+    site = load_site([write_site(tmp_path, overrides={3: {"/etc/nftables/main.nft": NFT, LIST: ""}})])
+    assert not SiteNeeds(site).unmet
+    assert not site.evidence.rules

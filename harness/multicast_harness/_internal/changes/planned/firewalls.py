@@ -12,6 +12,7 @@ from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.ingest.edited_archives import discarded_rules, find_changed_listing
 from multicast_harness._internal.ingest.host_inputs import network_files
+from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE, included_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import INCLUDE
 from multicast_harness._internal.ingest.rule_files import rule_files
@@ -81,8 +82,21 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     # A hook would restore a translation at boot, so its bypass must be saved.
     if not network_files(members) or listing is None or "--notrack" in argv:
         raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
+    is_saved = tool == "nft" and _patch_included_file(files, host, command, listing, address)
     files.add_live_commands(host, LIVE_FIREWALL, [command])
-    override_dropping_hooks(files, host, argv, is_saved=False)
+    override_dropping_hooks(files, host, argv, is_saved=is_saved)
+
+
+def _patch_included_file(
+    files: PlannedFiles, host: str, command: str, listing: Member, address: ChainAddress
+) -> bool:
+    """Save a live rule in the included file with which its chain starts. Return False if there is none."""
+    for member in included_files(files.of_host(host)):
+        text = with_inserted_rule(files.text(member), command)
+        if text and _starts_chain(member, listing, address):
+            files.update(member, text, host)
+            return True
+    return False
 
 
 def _append_nft_command(files: PlannedFiles, host: str, argv: Argv) -> None:
@@ -113,13 +127,17 @@ def _avoids_reload(files: PlannedFiles, file: Member, listing: Member, address: 
 
     In ``listing``, the chain at ``address`` already starts with the new rule.
     """
-    lines = file.text().splitlines()
-    saved = parse_rule_lines(address.tool, lines)
-    running = parse_rule_lines(address.tool, listing.text().splitlines())
-    if any(map(INCLUDE.match, lines)):
+    if any(map(INCLUDE.match, file.text().splitlines())):
         # An included file that puts its rules first would also precede the new rule at the next boot.
-        return _chain_rules(saved, address)[:1] == _chain_rules(running, address)[1:2]
+        return _starts_chain(file, listing, address)
     return any(discarded_rules(files.site, file))
+
+
+def _starts_chain(file: Member, listing: Member, address: ChainAddress) -> bool:
+    """Return whether the first rule of a chain in a file follows the new rule in a listing."""
+    saved = parse_rule_lines(address.tool, file.text().splitlines())
+    running = parse_rule_lines(address.tool, listing.text().splitlines())
+    return _chain_rules(saved, address)[:1] == _chain_rules(running, address)[1:2]
 
 
 def _chain_rules(lines: Sequence[RuleLine], address: ChainAddress) -> list[FirewallRule]:
@@ -168,6 +186,8 @@ def _patch_ufw_file(files: PlannedFiles, host: str, tool: str, direction: str, r
 
 def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
     def is_rule_file(member: Member) -> bool:
+        if member.snapshot and INCLUDED_FILE.fullmatch(member.path):
+            return False  # It may be an unused example.
         if member.command or member.snapshot or device_path(member):
             return re.fullmatch(RULE_FILES[tool], device_path(member)) is not None
         # A separate file counts as a rule file if it contains nothing but rules of the tool.

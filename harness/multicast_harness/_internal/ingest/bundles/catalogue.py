@@ -63,7 +63,8 @@ _COMMANDS = (
 )
 _OTHER_SETTINGS = re.compile(
     r"/etc/(?:pve/(?:.*\.fw|(?:sdn|ha)/.+|datacenter\.cfg)"
-    r"|(?:corosync|cluster|network|netplan|NetworkManager|firewalld|ufw|iptables|nftables|shorewall6?|frr"
+    r"|(?:corosync|cluster|network|netplan|NetworkManager|firewalld|ufw|iptables|shorewall6?|frr"
+    r"|nftables(?:\.d)?"
     r"|keepalived|openvswitch|iproute2|systemd/network|udev/rules\.d|modprobe\.d|modules-load\.d|sysctl\.d)/.+"
     r"|sysconfig/(?:network|ip6?tables|ebtables|nftables|ipset|firewalld|corosync|cman|sbd|SuSEfirewall2).*"
     r"|default/(?:ufw|corosync.*|networking|sbd)|(?:sysctl|nftables|ipset)\.conf|modules|rc(?:\.d/rc)?\.local)"

@@ -18,13 +18,13 @@ from .model import Inputs, Member, Snapshot, Unread
 
 _FILE = re.compile(
     r"/etc/(?:pve/.*\.fw|firewalld/.+|iptables/rules\.v[46]|sysconfig/ip6?tables|(?:sysconfig/)?nftables\.conf"
-    r"|ufw/before6?\.rules)"
+    r"|nftables(?:\.d)?/.+|ufw/before6?\.rules)"
 )
 """Matches the files from which any firewall is loaded. The listed rules take precedence over them."""
 _LOADERS = {
     r"/firewalld/": "firewall-cmd",
     r"/ufw/": "ufw",
-    r"/nftables\.conf$": "nft ",
+    r"/nftables(?:\.conf$|\.d/|/)": "nft ",
     r"/(?:rules\.v4|iptables)$": "iptables",
     r"/(?:rules\.v6|ip6tables)$": "ip6tables",
 }

@@ -13,7 +13,6 @@ from multicast_harness._internal.site.firewall import IP_TOOLS, Table
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import source_device
 from multicast_harness._internal.site.openings import Manager
-from multicast_harness._internal.site.ufw_files import UFW_FILES
 from ..bundles import Member, MemberKind
 from ..bundles.service_files import PROXMOX_FILE, all_files, firewalld_item
 from ..configs.linux.firewalld_files import ConfigFile
@@ -134,9 +133,8 @@ class SiteFirewalls:
         path = path_in_tree(member)
         file = None if member.command else self._parsed.get(member.name)
         tool = loading_tool(file) if file else ""
-        # A file of ufw is only a part of a table, so it must not be loaded together with other files.
-        is_edited_ufw = path in UFW_FILES.values() and member in self._site.edited_rule_files
-        if tool or is_edited_ufw or _RULE_FILE.search(path):
+        # A file of ufw or an included file is only a part of the rules, so it counts only if it is edited.
+        if tool or member in self._site.edited_rule_files or _RULE_FILE.search(path):
             host = next((rules.host for rules in file.evidence.rules), "") if file else ""
             if found := self._owner(host or member.host, member.name):
                 found.rule_files[path or _USUAL_PATHS[tool]] = member

@@ -10,6 +10,7 @@ from multicast_harness._internal.collect.boot_scripts import parse_boot_scripts
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.edited_archives import boot_commands, include_line
+from multicast_harness._internal.ingest.included_rules import included_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.host_files import StartupCommand
@@ -115,6 +116,9 @@ class _HostChange:
             if live.path != LIVE_FIREWALL or not is_same_host(live.host, self._name, self._sites[0]):
                 continue
             commands = [line for line in live.text().splitlines() if line.startswith("nft ")]
+            for saved in included_files(self._members(self._sites[0])):
+                if saved in self._sites[0].edited_rule_files:
+                    commands = [line for line in commands if not with_inserted_rule(saved.text(), line)]
             for file in filter(include_line, self._members(self._sites[0])):
                 if not all(with_inserted_rule(file.text(), command) for command in commands):
                     reason = f"an included file may close the firewall again {_WHEN}; add the new rule there"

@@ -19,6 +19,7 @@ from multicast_harness._internal.ingest.configs.linux.firewalld_files import (
     parse_file,
 )
 from multicast_harness._internal.ingest.edited_archives import saves_live_rules
+from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import FLUSH_RULESET
@@ -289,7 +290,8 @@ def _rule_instructions(
 def _saving_instructions(node: str, changes: Sequence[FileChange], new: Sequence[HostFile]) -> Instructions:
     """Return the instructions that test and install some rule files, but do not load them."""
     staged = {change.path: f"{change.backup}/new" for change in changes}
-    files = [file for file in new if file.path in staged]
+    # An included file cannot be tested alone, because it may use the definitions of other files.
+    files = [file for file in new if file.path in staged and not INCLUDED_FILE.fullmatch(file.path)]
     validation: list[str] = []
     for tool in ("nft", *_IPTABLES_TOOLS):
         validation += _load_commands(tool, (), _of_tool(files, tool), staged)
