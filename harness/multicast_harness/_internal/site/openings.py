@@ -28,6 +28,8 @@ MANAGED_TABLES = {
     "firewalld": "firewalld owns this table; add an equivalent rule with firewall-cmd instead",
 }
 """The nftables tables that must be changed through their front end, with a warning for direct changes."""
+NOTRACK_TABLE = "untracked_cluster"
+"""The nftables table with which a fix exempts traffic from connection tracking."""
 TRANSLATED_ZONES = "-A INPUT_ZONES -m conntrack"
 """The start of a rule that only the importer's translation of the files of firewalld contains."""
 _PROTOCOLS = {ICMP: "icmp", IGMP: "igmp", TCP: "tcp", UDP: "udp", ICMPV6: "ipv6-icmp"}
@@ -250,6 +252,7 @@ class Manager(Enum):
     )
     DOCKER = "Docker", r"^DOCKER", "in the published ports or the network of the container"
     KUBERNETES = "Kubernetes", r"^(?:KUBE-|kube-proxy|cali-)", "in the service or the network policy"
+    LIBVIRT = "libvirt", r"^(?:LIBVIRT_|libvirt_network$)", "in the definition of the virtual network"
     FAIL2BAN = "fail2ban", r"^f2b-", "with ignoreip in jail.local"
 
     def __init__(self, program: str, names: str, configuration: str) -> None:

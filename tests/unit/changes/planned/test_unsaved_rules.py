@@ -5,7 +5,8 @@ import pytest
 from multicast_harness._internal.case.site_needs import SiteNeeds
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.changes.planned.folder import planned_site
-from multicast_harness._internal.ingest.edited_archives import saves_live_rules
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.edited_archives import discarded_rules, saves_live_rules
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.rollouts.procedures.prediction import predict_instructions
@@ -29,6 +30,11 @@ table inet filter {
 """
 WITH_INCLUDE = {NFT_FILE: f'flush ruleset\n{NFT}include "/etc/nftables.d/*.nft"\n', LIST: NFT}
 NFT_ACCEPT = "nft insert rule inet filter input udp dport 5405 accept"
+FLUSHING = {NFT_FILE: f"flush ruleset\n{NFT}", LIST: NFT}
+DOCKER = "*filter\n:FORWARD DROP [0:0]\n:DOCKER - [0:0]\n-A FORWARD -i docker0 -j ACCEPT\nCOMMIT\n"
+LIBVIRT = "table ip libvirt_network {\n chain guest_nat {\n  ip saddr 192.168.122.0/24 masquerade\n }\n}\n"
+PART = "/etc/nftables.d/filter.nft"
+IN_PARTS = {NFT_FILE: 'flush ruleset\ninclude "/etc/nftables.d/*.nft"\n', PART: NFT, LIST: NFT}
 
 
 def plan(folder, texts, command):
@@ -42,7 +48,8 @@ def patched_paths(change):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("texts", "command", "path"), [(WITH_JAIL, ACCEPT, RULES_V4), (WITH_INCLUDE, NFT_ACCEPT, NFT_FILE)]
+    ("texts", "command", "path"),
+    [(WITH_JAIL, ACCEPT, RULES_V4), (WITH_INCLUDE, NFT_ACCEPT, NFT_FILE), (IN_PARTS, NFT_ACCEPT, PART)],
 )
 def test_rule_is_inserted_and_saved_without_a_reload(tmp_path, texts, command, path):
     site, change = plan(tmp_path, texts, command)
@@ -94,3 +101,46 @@ def test_ban_is_a_doubt_only_if_it_dropped_the_opened_traffic(tmp_path, banned, 
     old = write_site(tmp_path / "old", [(1, 2), (3,)], {3: texts})
     new = write_fix(tmp_path / "new", {f"n3{LIVE_FIREWALL}": f"{ACCEPT}\n"})
     assert [entry.line for entry in mcast.check_change(old, new).unverified] == lines
+
+
+@pytest.mark.parametrize(
+    ("texts", "is_discarded"),
+    [
+        (FLUSHING | {"iptables-nft-save -c": DOCKER}, True),
+        (FLUSHING | {"iptables-legacy-save -c": DOCKER}, False),
+        (WITH_INCLUDE | {LIST: NFT + LIBVIRT}, True),
+        (WITH_INCLUDE | {LIST: NFT + LIBVIRT.replace("libvirt_network", "included")}, False),
+    ],
+)
+def test_flush_discards_the_rules_of_daemons_in_nftables(tmp_path, texts, is_discarded):
+    site = load_site([write_site(tmp_path, overrides={3: texts})])
+    file = next(member for member in all_files(site.inputs) if member.path == NFT_FILE)
+    assert any(discarded_rules(site, file)) is is_discarded
+
+
+@pytest.mark.slow
+def test_new_rule_file_is_doubted_if_it_discards_the_rules_of_docker(tmp_path):
+    old = write_site(tmp_path / "old", overrides={3: {SAVE: DOCKER}})
+    new = write_fix(tmp_path / "new", {f"n3{RULES_V4}": "*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n"})
+    assert [entry.line for entry in mcast.check_change(old, new).unverified] == [4]
+
+
+def test_file_that_is_not_included_is_not_edited(tmp_path):
+    _, change = plan(tmp_path, IN_PARTS | {NFT_FILE: 'include "/etc/nftables/*.nft"\n'}, NFT_ACCEPT)
+    assert patched_paths(change) == {LIVE_FIREWALL}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("protocol", "is_doubted"), [("icmp", False), ("igmp", True)])
+def test_included_file_is_doubted_unless_it_only_gains_the_live_rule(tmp_path, protocol, is_doubted):
+    old = write_site(tmp_path / "old", [(1, 2), (3,)], {3: IN_PARTS})
+    saved = with_inserted_rule(NFT, NFT_ACCEPT).replace("icmp", protocol)
+    new = write_fix(tmp_path / "new", {f"n3{PART}": saved, f"n3{LIVE_FIREWALL}": f"{NFT_ACCEPT}\n"})
+    assert bool(mcast.check_change(old, new).unverified) is is_doubted
+
+
+@pytest.mark.slow
+def test_unused_example_file_is_not_a_firewall(tmp_path):
+    site = load_site([write_site(tmp_path, overrides={3: {"/etc/nftables/main.nft": NFT, LIST: ""}})])
+    assert not SiteNeeds(site).unmet
+    assert not site.evidence.rules

@@ -12,12 +12,13 @@ from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import firewalld_item
 from multicast_harness._internal.ingest.edited_archives import discarded_rules, find_changed_listing
 from multicast_harness._internal.ingest.host_inputs import network_files
+from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE, included_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, insert_first, with_inserted_rule
 from multicast_harness._internal.ingest.outputs.firewall.nft_scripts import INCLUDE
 from multicast_harness._internal.ingest.rule_files import rule_files
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule
+from multicast_harness._internal.net.protocols.firewall.rules import Effect, FirewallRule
 from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
-from multicast_harness._internal.site.openings import ChainAddress, Manager, parse_insertion
+from multicast_harness._internal.site.openings import NOTRACK_TABLE, ChainAddress, Manager, parse_insertion
 from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
 from .files import NoPatchError, PlannedFiles, device_path
 from .hooks import override_dropping_hooks
@@ -47,6 +48,9 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
     If only the running host has the chain, the command itself becomes a part of the fix. It also
     accompanies the edit of a file that should not be reloaded.
     """
+    if argv[:2] == ["nft", "add"] and argv[4:5] == [NOTRACK_TABLE]:
+        _append_nft_command(files, host, argv)
+        return
     insertion = parse_insertion(argv)
     if insertion is None:
         raise NoPatchError(f"no file setting is known for `{shlex.join(argv)}`")
@@ -75,10 +79,47 @@ def patch_rule_file(files: PlannedFiles, host: str, argv: Argv) -> None:
             override_dropping_hooks(files, host, argv, is_saved=True)
             return
     # The absence of a rule file shows nothing if the archive lacks the host's other configuration too.
-    if not network_files(members) or listing is None:
+    # A hook would restore a translation at boot, so its bypass must be saved.
+    if not network_files(members) or listing is None or "--notrack" in argv:
         raise NoPatchError(f"no file in the input loads the {tool} chain {chain} of {host}")
+    is_saved = tool == "nft" and _patch_included_file(files, host, command, listing, address)
     files.add_live_commands(host, LIVE_FIREWALL, [command])
-    override_dropping_hooks(files, host, argv, is_saved=False)
+    override_dropping_hooks(files, host, argv, is_saved=is_saved)
+
+
+def _patch_included_file(
+    files: PlannedFiles, host: str, command: str, listing: Member, address: ChainAddress
+) -> bool:
+    """Save a live rule in the included file with which its chain starts. Return False if there is none."""
+    for member in included_files(files.of_host(host)):
+        text = with_inserted_rule(files.text(member), command)
+        if text and _starts_chain(member, listing, address):
+            files.update(member, text, host)
+            return True
+    return False
+
+
+def _append_nft_command(files: PlannedFiles, host: str, argv: Argv) -> None:
+    """Add a command that builds a separate table to the nft file with the NAT rules. Raises NoPatchError."""
+    for member in _rule_files(files, host, "nft"):
+        lines = files.text(member).splitlines()
+        rules = [rule for line in parse_rule_lines("nft", lines) for rule in line.parsed]
+        if any(rule.effect is Effect.TRANSLATES for rule in rules):
+            files.update(member, "\n".join((*_with_nft_object(lines, argv), "")), host)
+            return
+    raise NoPatchError(f"no file in the input loads the NAT rules of {host}")
+
+
+def _with_nft_object(lines: Sequence[str], argv: Argv) -> list[str]:
+    """Add a table to the end of a file, a chain to the last table, or a rule to the last chain."""
+    match argv[2:]:
+        case ["table", family, table]:
+            return [*lines, f"table {family} {table} {{", "}"]
+        case ["chain", _, _, chain, definition]:
+            body = f"\t\t{definition.strip('{ }')} policy accept;"
+            return [*lines[:-1], f"\tchain {chain} {{", body, "\t}", *lines[-1:]]
+        case _:
+            return [*lines[:-2], "\t\t" + " ".join(argv[6:]), *lines[-2:]]
 
 
 def _avoids_reload(files: PlannedFiles, file: Member, listing: Member, address: ChainAddress) -> bool:
@@ -86,13 +127,17 @@ def _avoids_reload(files: PlannedFiles, file: Member, listing: Member, address: 
 
     In ``listing``, the chain at ``address`` already starts with the new rule.
     """
-    lines = file.text().splitlines()
-    saved = parse_rule_lines(address.tool, lines)
-    running = parse_rule_lines(address.tool, listing.text().splitlines())
-    if any(map(INCLUDE.match, lines)):
+    if any(map(INCLUDE.match, file.text().splitlines())):
         # An included file that puts its rules first would also precede the new rule at the next boot.
-        return _chain_rules(saved, address)[:1] == _chain_rules(running, address)[1:2]
+        return _starts_chain(file, listing, address)
     return any(discarded_rules(files.site, file))
+
+
+def _starts_chain(file: Member, listing: Member, address: ChainAddress) -> bool:
+    """Return whether the first rule of a chain in a file follows the new rule in a listing."""
+    saved = parse_rule_lines(address.tool, file.text().splitlines())
+    running = parse_rule_lines(address.tool, listing.text().splitlines())
+    return _chain_rules(saved, address)[:1] == _chain_rules(running, address)[1:2]
 
 
 def _chain_rules(lines: Sequence[RuleLine], address: ChainAddress) -> list[FirewallRule]:
@@ -141,6 +186,8 @@ def _patch_ufw_file(files: PlannedFiles, host: str, tool: str, direction: str, r
 
 def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
     def is_rule_file(member: Member) -> bool:
+        if member.snapshot and INCLUDED_FILE.fullmatch(member.path):
+            return False  # It may be an unused example.
         if member.command or member.snapshot or device_path(member):
             return re.fullmatch(RULE_FILES[tool], device_path(member)) is not None
         # A separate file counts as a rule file if it contains nothing but rules of the tool.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from ipaddress import ip_interface
@@ -11,7 +12,7 @@ from itertools import product
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
 from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
-from multicast_harness._internal.net.protocols.firewall.packet_state import IpSet
+from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet
 from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS, Ruleset, TooManyRulesError
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from .loading import LabRules
@@ -91,18 +92,43 @@ class NodeFirewall:
     def decide(self, direction: Direction, packet: Packet, bridge_ports: Sequence[str] = ()) -> Decision:
         """Return whether a packet passes. If its interface is empty, it may use any interface but lo.
 
-        A bridge table counts only if it certainly drops the packet on all of the ``bridge_ports``.
+        A bridge table counts unless it certainly passes the packet on one of the ``bridge_ports``.
         """
-        if bridge_ports:
-            for rules in self.bridge_filters:
-                on_ports = [
-                    self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
-                ]
-                if all(decision.passes is False for decision in on_ports):
-                    return on_ports[0]
         if (direction, packet) not in self._decisions:
             self._decisions[direction, packet] = self._decide(direction, packet)
-        return self._decisions[direction, packet]
+        decision = self._decisions[direction, packet]
+        if not bridge_ports:
+            return decision
+        for rules in self.bridge_filters:
+            on_ports = [
+                self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
+            ]
+            if all(on_port.passes is False for on_port in on_ports):
+                return on_ports[0]
+            if decision.passes and not any(on_port.passes for on_port in on_ports):
+                decision = replace(on_ports[0], passes=None)
+        return decision
+
+    def source_translation(self, packet: Packet) -> Decision | None:
+        """Return the rule that certainly replaces the source of the first packet of a flow, or None."""
+        if not self._translates_sources:
+            return None
+        own = (*(self._addresses or ()), ip_interface(packet.source))
+        for rules in self._filters:
+            context = FlowContext(sets=rules.sets, is_worst_case=False)
+            with suppress(TooManyRulesError):  # ``decide`` reports such rules.
+                for result in rules.ruleset.local_results(Direction.OUT, packet, own, context):
+                    if (rule := result.translation) and rule.unknown_action:
+                        is_replaced = rule.unknown_action.replaces_source(str(packet.source))
+                        return rules.explain(rule.line) if is_replaced else None
+        return None
+
+    @cached_property
+    def _translates_sources(self) -> bool:
+        for rules in self._filters:
+            if any(chain.translates for chain, _ in rules.ruleset.base_chains(4, "postrouting")):
+                return True
+        return False
 
     @cached_property
     def bridge_filters(self) -> list[Filter]:

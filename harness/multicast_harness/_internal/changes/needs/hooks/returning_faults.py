@@ -10,6 +10,7 @@ from multicast_harness._internal.collect.boot_scripts import parse_boot_scripts
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.edited_archives import boot_commands, include_line
+from multicast_harness._internal.ingest.included_rules import included_files
 from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with_inserted_rule
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.host_files import StartupCommand
@@ -87,6 +88,27 @@ class _HostChange:
             unexplained = [need for flow, need in opened.items() if booted.passes(flow)]
             if unexplained:
                 yield from self._scripts(Subject.FIREWALL, f"the rule that breaks {unexplained[0]}")
+                return
+        if old_members:
+            yield from self._uncollected_rule_files(opened, old_members)
+
+    def _uncollected_rule_files(
+        self, opened: Mapping[HostFlow, str], members: Sequence[Member]
+    ) -> Iterator[ReturningFault]:
+        """Yield the hooks that load an unknown file with a tool whose rules the change edits."""
+        old, new = self._old.firewalls.get(self._name), self._new.firewalls.get(self._name)
+        if old is None or new is None:
+            return
+        edited_tools = {tool for tool, _ in set(old.contents) - set(new.contents)}
+        collected = {member.path for member in members}
+        need = next(iter(opened.values()))
+        for file, line, command in self._after:
+            if command.restoring_tool in edited_tools and command.target not in collected:
+                reason = (
+                    f"this hook loads an uncollected rule file, and may break {need} again {_WHEN}; "
+                    "make the same change in that file"
+                )
+                yield ReturningFault(file.name, line.number, reason)
 
     def included_chains(self) -> Iterator[ReturningFault]:
         """Yield the line that includes other nft files, if a live rule opens a chain that they may define."""
@@ -94,6 +116,9 @@ class _HostChange:
             if live.path != LIVE_FIREWALL or not is_same_host(live.host, self._name, self._sites[0]):
                 continue
             commands = [line for line in live.text().splitlines() if line.startswith("nft ")]
+            for saved in included_files(self._members(self._sites[0])):
+                if saved in self._sites[0].edited_rule_files:
+                    commands = [line for line in commands if not with_inserted_rule(saved.text(), line)]
             for file in filter(include_line, self._members(self._sites[0])):
                 if not all(with_inserted_rule(file.text(), command) for command in commands):
                     reason = f"an included file may close the firewall again {_WHEN}; add the new rule there"
