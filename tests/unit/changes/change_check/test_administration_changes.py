@@ -301,3 +301,23 @@ def test_third_node_must_end_two_node_mode(check_hosts, keeps_option, status):
     old = edited(with_option, "corosync.conf", THIRD_NODE, "")
 
     assert check_hosts(old, with_option if keeps_option else SITE, accept=["downtime"]).status == status
+
+
+@pytest.mark.parametrize(("vlans", "status"), [("10,20", "passed"), ("10", "failed")])
+def test_pruned_uplink_must_keep_guest_vlan_although_another_trunk_has_it(check_hosts, vlans, status):
+    other_trunk = "interface GigabitEthernet1/0/47\n switchport mode trunk\n"
+    guest = {GUEST: SERVICES[GUEST]}
+    old = cluster() | catalyst(other_trunk) | guest
+    new = cluster() | catalyst(f" switchport trunk allowed vlan {vlans}\n{other_trunk}") | guest
+
+    assert check_hosts(old, new, accept_loss=["sw:Gi1/0/48"]).status == status
+
+
+@pytest.mark.parametrize(("more", "is_passed"), [("", True), ("ms_bind_ipv4 = false\n", False)])
+def test_further_copy_of_ceph_conf_must_match_the_others(check_hosts, more, is_passed):
+    text = "[global]\npublic_network = 10.0.10.0/24\nmon_host = 10.0.10.11 10.0.10.12 10.0.10.13\n"
+    old = SITE | {CEPH: text}
+
+    result = check_hosts(old, old | {"pve3/etc/pve/ceph.conf": text + more})
+
+    assert (result.status == "passed") is is_passed

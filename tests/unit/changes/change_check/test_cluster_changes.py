@@ -169,7 +169,7 @@ def test_harmless_votes_pass(check):
     ("version", "totem", "status"),
     [
         ("config_version: 1", "", "failed"),
-        ("config_version: 2", "token: 4000", "failed"),
+        ("config_version: 2", "token: 4000", "unverified"),
         ("config_version: 2", "# reviewed", "passed"),
         ("config_version: 0", "", "unverified"),
         ("", "", "unverified"),

@@ -2,7 +2,7 @@
 
 Corosync exits if it first joins peers that have a higher version (corosync.conf(5)). Proxmox VE copies the
 shared file to a node unless its version is missing, zero or lower than the node's (pve-cluster's dcdb.c).
-Neither rejects an equal version, but it defeats both safeguards, and Proxmox VE requires an increase.
+Neither rejects an equal version.
 """
 
 from __future__ import annotations
@@ -23,14 +23,10 @@ VERSION_SETTING = re.compile(r"\s*config_version\s*:|[^#]*\bconfig_version\s*=")
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StaleVersion:
-    """A version that was not increased. ``is_refused`` is true if the file cannot be rolled out.
-
-    ``is_unchanged`` is true if an edited corosync.conf keeps its version.
-    """
+    """A version that was not increased. ``is_refused`` is true if the file cannot be rolled out."""
 
     finding: Unverified
     is_refused: bool = False
-    is_unchanged: bool = False
 
 
 def stale_versions(old: Sequence[InputFile], new: Sequence[InputFile]) -> Iterator[StaleVersion]:
@@ -78,8 +74,7 @@ def _describe_stale_version(
         text=f"config_version: {new_version}" if line else "",
         reason=f"{reason}; set config_version to {old_version + 1}",
     )
-    is_unchanged = is_corosync and new_version == old_version
-    return StaleVersion(finding=finding, is_refused=is_refused, is_unchanged=is_unchanged)
+    return StaleVersion(finding=finding, is_refused=is_refused)
 
 
 def _version_line(file: InputFile) -> int:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import asdict, replace
+from dataclasses import replace
 from functools import cached_property, partial
 from ipaddress import IPv6Address
 
@@ -41,7 +41,7 @@ from .ignored_changes import ignored_change_notes
 from .inputs.recorded_faults import summarise_recorded_faults
 from .inputs.snapshot_files import input_findings
 from .inventory import Inventory
-from .line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
+from .line_diff import EndangeredNeed, SettingChange, Unverified
 from .losses import ConnectivityLoss
 from .matched_lags import MatchedLags, find_matched_lags
 from .needs_check import NeedOptions, check_needs
@@ -297,9 +297,7 @@ class ChangeCheck:
         findings += self._obstructed_changes()
         findings += flooding_assumptions(comparisons, self._planned.hosts)
         for stale in self._stale_versions:
-            if stale.is_unchanged and self._options.checks_order:
-                findings.append(FaultyLine(**asdict(stale.finding), title="Cluster configuration"))
-            elif not stale.is_refused:
+            if not stale.is_refused:
                 findings.append(EndangeredNeed.instead_of(stale.finding, "raise config_version"))
         sites = self._before, self._after
         if self.needs is None:

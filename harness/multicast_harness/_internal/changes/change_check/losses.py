@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
 
 from multicast_harness._internal.errors import ArgumentError
-from multicast_harness._internal.site.names import match_port_name
+from multicast_harness._internal.site.names import match_port_name, to_scenario_name
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.vlan_ranges import format_ranges, format_vlans
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
@@ -127,7 +127,11 @@ class IntendedLoss:
         if self.vlans:
             return not self.vlans.isdisjoint(loss.vlans)
         device, colon, port = self.option.partition(":")
-        names_device = bool(colon) and device.lower() == loss.device.lower()
+        # A host name such as rack_1 appears as rack-1 in the report.
+        names_device = bool(colon) and loss.device.lower() in {
+            device.lower(),
+            to_scenario_name(device).lower(),
+        }
         if not names_device:
             port = self.option  # the name of a breakout port may contain a colon
         if not port:

@@ -18,6 +18,7 @@ from .blame import Blame, Culprit
 from .config_version import StaleVersion
 from .line_diff import FaultyLine
 
+STORAGE_TITLE = "Storage"
 _MAX_PARSES = 200
 """The limit on the partly reverted files that are parsed to find the lines that make a file invalid."""
 

@@ -33,7 +33,7 @@ from .losses import (
 )
 from .needs_check import NeedChange, NeedsComparison
 from .network_report import comparison_data, comparison_lines, format_pairs, format_subtitle
-from .rejections import Rejection
+from .rejections import STORAGE_TITLE, Rejection
 
 _MAX_RESPONSIBLE = 10
 NEEDS_TITLE = "Needs of the cluster"
@@ -352,8 +352,11 @@ class ChangeReport:
     @property
     def verdict(self) -> str:  # noqa: PLR0911  one return per result
         """The overall result of the configuration change check, as one line of text."""
-        if self.result.rejections:
-            return f"FAILED: {self.result.rejections[0].consequence}"
+        loses_quorum = any(need.latest.name == QUORUM for need in self.failed_needs)
+        for rejection in self.result.rejections:
+            # A node that is cut off also loses its storage, which is only a consequence.
+            if rejection.title != STORAGE_TITLE or not loses_quorum:
+                return f"FAILED: {rejection.consequence}"
         if verdict := self._need_verdict():
             return verdict
         if self.worse:

@@ -198,6 +198,21 @@ class GuestCheck:
             yield _fault(device, "that network no longer reaches a router or an uplink")
         elif before and before.segments and old.vlans(device) != new.vlans(device):
             yield self._loss(device, device, f"leaves {format_vlans(old.vlans(device))}")
+        elif before and GUEST_VLANS not in new.state.setting.ignored:
+            yield from self._lost_uplink(device, before, after)
+
+    def _lost_uplink(
+        self, device: GuestDevice, before: GuestReach, after: GuestReach
+    ) -> Iterator[Unverified]:
+        """Require that a network without a known gateway keeps a port that is described as an uplink."""
+        old, new = self._old.paths, self._new.paths
+        uplinks = old.edges.upstream(old.edges.reached_from(before.segments))
+        remaining = new.edges.reached_from(after.segments)
+        # The old descriptions count too, because a port may only be relabelled.
+        if not uplinks or new.edges.upstream(remaining) or old.edges.upstream(remaining):
+            return
+        if not domain_addresses(new.state, after.segments).gateways:
+            yield _fault(device, f"that network no longer reaches its uplink {uplinks[0].port.title}")
 
     def _lost_gateway(self, device: GuestDevice, earlier: GuestDevice, node: str) -> Iterator[Unverified]:
         """Require that a device which stays in its VLAN keeps the gateway that a switch provides in OLD."""
