@@ -142,13 +142,14 @@ class StormGuards:
     def _poll(self) -> None:
         """Record the start of a storm. Raises LoopError if the storm lasts, or if the run ends during it."""
         names = [name for name, guard in self._guards.items() if guard.has_dropped()]
-        interval_s = _POLL_S if names or self._may_loop else _IDLE_POLL_S
+        now_s = self._clock.now()
+        ends_soon = self._plan.duration_s - now_s < _IDLE_POLL_S + _POLL_S
+        interval_s = _POLL_S if names or self._may_loop or ends_soon else _IDLE_POLL_S
         self._alarm.set(self._loop.now() + interval_s / self._clock.speed)
         if not names:
             self._stormy_polls = 0
             return
         self._stormy_polls += 1
-        now_s = self._clock.now()
         problem = f"a loop causes a broadcast storm through {format_names(names)}"
         if self._stormy_polls == 1:
             self._emit(Remark(at_s=now_s, text=f"{problem}, which the lab limits"))

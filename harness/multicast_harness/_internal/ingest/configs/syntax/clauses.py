@@ -38,7 +38,8 @@ def record(ledger: LineCoverage, found: Iterable[Statement], negation: str = "no
         text = _normalised(statement, negation)
         if members is None or not members.match(text):
             block, members = (), None
-        pending = [(statement, block)]  # without indentation, a statement is a sibling of its header
+        # Without indentation, a statement is a sibling of its header.
+        pending: list[tuple[Statement, tuple[str, ...]]] = [(statement, block)]
         while pending:
             current, context = pending.pop()
             own = _normalised(current, negation)
