@@ -20,6 +20,7 @@ _SECURE_MIGRATION = re.compile(
     r"migration:\s*(?:(?:type=)?secure,network=([\d./]+)|network=([\d./]+),(?:type=)?secure)\s*"
 )
 _MIGRATION_NETWORK = re.compile(r"^migration:.*\bnetwork=([\d./]+)", re.MULTILINE)
+_INSECURE_MIGRATION = re.compile(r"^migration(?::.*\binsecure\b|_unsecure: *1)", re.MULTILINE)
 _UNRELATED_OPTION = re.compile(
     r"(?:keyboard|language|console|email_from|description|tag-style|bwlimit|max_workers|next-id):"
     r"|ha: *shutdown_policy=(?:migrate|conditional|failover|freeze)\s*$|#|\s*$"
@@ -89,6 +90,11 @@ def migration_network(member: Member) -> IPv4Network | None:
     with suppress(ValueError):
         return IPv4Network(match[1], strict=False) if match else None
     return None
+
+
+def has_insecure_migration(member: Member) -> bool:
+    """Return whether a file is a datacenter.cfg that sends the data of migrations outside SSH."""
+    return _is_datacenter_file(member) and bool(_INSECURE_MIGRATION.search(read_text(member)))
 
 
 def changes_unrelated_options(old: Member | None, new: Member) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping
-from ipaddress import IPv4Interface
+from ipaddress import IPv4Interface, IPv6Interface
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -36,6 +36,14 @@ class GuestDevice(NamedTuple):
         """The static IPv4 address, if the file specifies one."""
         try:
             return IPv4Interface(self.options.get("ip", ""))
+        except ValueError:
+            return None
+
+    @property
+    def ipv6_address(self) -> IPv6Interface | None:
+        """The static IPv6 address, if the file specifies one."""
+        try:
+            return IPv6Interface(self.options.get("ip6", ""))
         except ValueError:
             return None
 

@@ -6,7 +6,8 @@ import re
 from typing import NamedTuple
 
 from ..site.scripts.startup_lines import is_sysctl_file
-from .bundles import Member
+from .address_references import address_references, setting_files
+from .bundles import Inputs, Member
 from .service_inputs import read_text
 
 DNS_PORT, NTP_PORT = 53, 123
@@ -22,6 +23,7 @@ _RESOLVER = re.compile(r"nameserver (\S+)")
 _RESOLVER_TUNING = re.compile(
     r"(?:search|domain) .+|options(?: (?:rotate|edns0|(?:timeout|attempts):[1-5]))+"
 )
+_SERVICE_KEYWORDS = {DNS_PORT: re.compile(r"dns|name-?server", re.I), NTP_PORT: re.compile(r"ntp", re.I)}
 _LIMITS = {
     r"net\.core\.[rw]mem_(?:max|default)": (212_992,),
     r"net\.core\.somaxconn": (1024,),
@@ -82,6 +84,18 @@ def read_server_list(member: Member | None) -> ServerList:
         elif line.startswith(("search ", "domain ")):
             parsed.domains[:] = line.split()[1:]
     return parsed
+
+
+def used_servers(inputs: Inputs, port: int) -> set[str]:
+    """Return the DNS or NTP servers of all hosts and switches."""
+    servers = set()
+    for member in setting_files(inputs):
+        if service_port(member) == port:
+            servers.update(read_server_list(member).servers)
+    for reference in address_references(inputs):
+        if not service_port(reference.member) and _SERVICE_KEYWORDS[port].search(reference.context):
+            servers.add(str(reference.address))
+    return servers
 
 
 def only_tunes_kernel(old: Member | None, new: Member) -> bool:

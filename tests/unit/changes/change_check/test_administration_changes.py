@@ -41,7 +41,8 @@ SERVICES = {
 @pytest.mark.parametrize(
     ("name", "old", "new", "status"),
     [
-        (RESOLVER, "0.2", "0.4", "passed"),
+        (RESOLVER, "0.2", "0.4", "unverified"),
+        (RESOLVER, "0.2", "0.4\nnameserver 10.9.0.2", "passed"),
         (RESOLVER, "10.9", "10.8", "failed"),
         (RESOLVER, "nameserver", "namesever", "unverified"),
         (CHRONY, "10.9.0.3", "ntp.example.net", "passed"),

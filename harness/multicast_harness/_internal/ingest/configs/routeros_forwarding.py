@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import replace
 from ipaddress import ip_address, ip_network
@@ -15,9 +15,12 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
     RangeCondition,
     UnknownMatch,
 )
+from multicast_harness._internal.net.protocols.firewall.difference import compare_tables
 from multicast_harness._internal.net.protocols.firewall.names import addresses
 from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, chain_results
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet, State
+from multicast_harness._internal.net.protocols.firewall.packet_sets import TooComplexError
+from multicast_harness._internal.net.protocols.firewall.packet_state import PacketState
 from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
@@ -26,6 +29,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
     TooManyRulesError,
     UnsupportedRuleError,
 )
+from multicast_harness._internal.net.protocols.firewall.rules import Tables as FirewallTables
 from multicast_harness._internal.net.wire.membership import Address
 from .base.line_coverage import LineCoverage
 from .switches.routeros_firewall import parse_filter_menu, parse_nat_menu
@@ -75,12 +79,44 @@ class RouterOsForwarding:
 
     def drop(self, request: Packet, routed: Packet, reply: Packet) -> ForwardingDrop | None:
         """Return the rule that may drop a connection. ``routed`` is its request after destination NAT."""
-        packets = [("raw", request), ("raw", reply), ("filter", routed), ("filter", reply)]
-        packets.append(("filter", replace(routed, state=State.ESTABLISHED)))
+        packets = _filtered_packets(request, routed, reply)
         drops = [
             self._drop(self._rulesets.get((table, request != routed)), packet) for table, packet in packets
         ]
         return max(filter(None, drops), key=lambda drop: drop.is_certain, default=None)
+
+    def drops_more(
+        self, old: RouterOsForwarding, request: Packet, reply_to: Callable[[Packet], Packet]
+    ) -> bool:
+        """Return whether only this version drops a connection, for some route and some unknown matches."""
+        incoming = self._interface_to(request.source)
+        for translation in self.translations("dstnat", request):
+            routed = translation or request
+            for outgoing in {self._interface_to(routed.destination), *self.policy_interfaces(routed)}:
+                for table, packet in _filtered_packets(request, routed, reply_to(routed)):
+                    path = (incoming, outgoing) if packet.source == request.source else (outgoing, incoming)
+                    key = table, request != routed
+                    before = _matching_rules(old._rulesets.get(key), packet, path)
+                    after = _matching_rules(self._rulesets.get(key), packet, path)
+                    try:
+                        if compare_tables(before, after, removed=(), added=()).unexplained:
+                            return True
+                    except TooComplexError:
+                        return True
+        return False
+
+    def policy_interfaces(self, packet: Packet) -> set[str]:
+        """Return the interfaces to which a routing rule or a mangle rule may divert a packet."""
+        gateways = set()
+        for menu in ("routing rule", f"{self._menu} route rule", f"{self._menu} firewall mangle"):
+            for row in self._export.of(menu):
+                with suppress(ValueError):  # A missing or negated prefix may match.
+                    if packet.source not in ip_network(row.get("src-address"), strict=False):
+                        continue
+                gateways.add(row.get("route-dst"))
+                if (table := row.get("table", "new-routing-mark")) not in {"", "main"}:
+                    gateways.add(self._gateway(packet.destination, table))
+        return {self._interface_of(gateway.partition("@")[0]) for gateway in gateways if gateway}
 
     def translations(self, chain: str, request: Packet) -> Iterator[Packet | None]:
         """Yield each possible result of the chain srcnat or dstnat. None stands for an unknown result."""
@@ -227,12 +263,12 @@ class RouterOsForwarding:
 
     def _interface_to(self, address: Address) -> str:
         """Return the interface that leads to an address, or an empty string if it is unknown."""
-        if connected := self._connected_interface(address):
-            return connected
+        return self._connected_interface(address) or self._interface_of(self._gateway(address))
+
+    def _interface_of(self, gateway: str) -> str:
         uplinks = [row.get("interface") for row in self._export.of(f"{self._menu} dhcp-client")]
         uplinks += [row.get("name") for row in self._export.of("interface pppoe-client")]
         uplink = uplinks[0] if len(uplinks) == 1 else ""
-        gateway = self._gateway(address)
         if "%" in gateway:
             return gateway.rpartition("%")[2]
         try:
@@ -243,10 +279,12 @@ class RouterOsForwarding:
     def _connected_interface(self, address: Address) -> str:
         return self._longest_match("address", "address", "interface", address)
 
-    def _gateway(self, address: Address) -> str:
-        return self._longest_match("route", "dst-address", "gateway", address)
+    def _gateway(self, address: Address, table: str = "main") -> str:
+        return self._longest_match("route", "dst-address", "gateway", address, table)
 
-    def _longest_match(self, menu: str, prefix_key: str, key: str, address: Address) -> str:
+    def _longest_match(
+        self, menu: str, prefix_key: str, key: str, address: Address, table: str = "main"
+    ) -> str:
         """Return a property of the item whose prefix is the longest that contains an address."""
         by_length: dict[int, str] = {}
         for row in self._export.of(f"{self._menu} {menu}"):
@@ -255,9 +293,39 @@ class RouterOsForwarding:
                 prefix += "/64"  # An export omits the default length.
             with suppress(ValueError):
                 network = ip_network(prefix, strict=False)
-                if address in network and row.get("routing-table", "routing-mark") in {"", "main"}:
+                if address in network and (row.get("routing-table", "routing-mark") or "main") == table:
                     by_length.setdefault(network.prefixlen, row.get(key))
         return by_length[max(by_length)] if by_length else ""
+
+
+def _filtered_packets(request: Packet, routed: Packet, reply: Packet) -> list[tuple[str, Packet]]:
+    """Return the packets of a connection, each with a table that must pass it."""
+    later = replace(routed, state=State.ESTABLISHED)
+    return [("raw", request), ("raw", reply), ("filter", routed), ("filter", reply), ("filter", later)]
+
+
+def _matching_rules(ruleset: Ruleset | None, packet: Packet, path: tuple[str, str]) -> FirewallTables:
+    """Return the rules that may match a packet between two interfaces, with only their undecided matches."""
+    state = PacketState(Direction.IN, packet, ())
+    for field, name in zip(_INTERFACES.values(), path, strict=True):
+        state.values[field] = name
+        if not name:
+            state.uncertain |= {field}
+    reduced: dict[str, Chain] = {}
+    for hook in ("prerouting", "forward"):
+        for base, chains in ruleset.base_chains(packet.version, hook) if ruleset else ():
+            state.enter(base)
+            for name, chain in chains.items():
+                if not chain.hook or chain.hook == hook:
+                    reduced[name] = replace(chain, rules=list(_undecided_parts(chain, state)))
+    return {("ip", "filter"): reduced}
+
+
+def _undecided_parts(chain: Chain, state: PacketState) -> Iterator[FirewallRule]:
+    for rule in chain.rules:
+        if state.matches_all(rule.conditions) is not False:
+            undecided = tuple(each for each in rule.conditions if state.matches_all([each]) is None)
+            yield replace(rule, conditions=undecided)
 
 
 def _tests_source(condition: Condition) -> bool:

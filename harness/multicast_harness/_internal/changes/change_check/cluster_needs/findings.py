@@ -35,6 +35,7 @@ from .shared_resources import resource_findings
 from .stale_references import stale_references
 from .storage_servers import StorageCheck
 from .switch_guards import sufficient_limit_lines
+from .uncertain_paths import path_doubts
 from .vxlan_zones import tunnel_findings
 
 
@@ -62,7 +63,10 @@ def revise_with_needs(
     revised = [finding for finding in revised if _place(finding) not in evaluated]
     revised += list(needs.uncertain_needs(revised))
     revised += StorageCheck(needs, *sites).findings()
-    revised += GuestCheck(needs, *sites).findings()
+    guests = GuestCheck(needs, *sites)
+    revised += guests.findings()
+    revised += guests.filter_assumptions(findings)
+    revised += path_doubts(needs, sites[1])
     if options.simulates_networks:  # An intermediate state of a rollout may contain old addresses.
         revised += stale_references(needs, sites[1])
         revised += replication_findings(needs, *sites)

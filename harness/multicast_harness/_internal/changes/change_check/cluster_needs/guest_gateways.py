@@ -2,20 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field, replace
-from ipaddress import IPv4Interface, IPv4Network
+from ipaddress import IPv4Interface, IPv6Interface, ip_interface
+from typing import NamedTuple
 
 from multicast_harness._internal.changes.needs.assessment import severity
 from multicast_harness._internal.changes.needs.delivery import ConnectionOutcome, Health
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
-from multicast_harness._internal.changes.needs.filters.access_lists import interface_filters
+from multicast_harness._internal.changes.needs.filters.access_lists import PathFilters, interface_filters
 from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER, client_access
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.ingest.guest_files import GuestDevice
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.port_index import routed_segment
+from ..switches.routes import StaticRoutes
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,9 +43,7 @@ def domain_addresses(state: SiteState, segments: Collection[Segment]) -> DomainA
     """Return the addresses of the enabled VLAN interfaces that some segments reach."""
     domain = state.switching.domain(segments)
     found = DomainAddresses()
-    usual: set[Address] = set()
-    for host in configured_nodes(state):
-        usual.update(route.gateway for route in host.routes if route.gateway)
+    usual = _node_gateways(state)
     for _, address, _ in state.switching.vlan_interfaces:
         if address.network.num_addresses > 2:
             usual.update((address.network[1], address.network[-2]))
@@ -65,17 +65,50 @@ def domain_addresses(state: SiteState, segments: Collection[Segment]) -> DomainA
     return found
 
 
-def routed_access(state: SiteState, segments: Collection[Segment], device: GuestDevice) -> ConnectionOutcome:
-    """Return whether the filters of a guest's gateway let it open connections to other networks.
+def possible_gateways(state: SiteState, segments: Collection[Segment]) -> set[Address]:
+    """Return the likely gateways, or else the switches with routes in the subnets without a known gateway."""
+    gateways = set(domain_addresses(state, segments).gateways)
+    if gateways:
+        return gateways
+    domain, known = state.switching.domain(segments), _node_gateways(state)
+    for name, address, segment in state.switching.vlan_interfaces:
+        if segment in domain and not any(gateway in address.network for gateway in known):
+            routes = StaticRoutes(state.switches[name].configuration)
+            if routes.next_hops or routes.resolves_recursively:
+                gateways.add(address.ip)
+    return gateways
 
-    Three addresses of the subnet stand for a guest whose address is unknown.
-    """
+
+def _node_gateways(state: SiteState) -> set[Address]:
+    gateways: set[Address] = set()
+    for host in configured_nodes(state):
+        gateways.update(route.gateway for route in host.routes if route.gateway)
+    return gateways
+
+
+class RoutedClient(NamedTuple):
+    """A possible address of a guest, its gateway, and the access lists of the gateway's interface."""
+
+    address: IPv4Interface | IPv6Interface
+    gateway: Address
+    filters: PathFilters
+
+
+def routed_clients(
+    state: SiteState, segments: Collection[Segment], device: GuestDevice, version: int
+) -> Iterator[RoutedClient]:
+    """Yield a guest's addresses of one IP version. Three samples stand for an unknown address."""
+    is_container = "name" in device.options
+    if version == 6 and is_container and "ip6" not in device.options:
+        return
     domain, addresses = state.switching.domain(segments), domain_addresses(state, segments)
-    gateway = parse_address(device.options.get("gw", ""))
-    gateways = addresses.active & {gateway} if gateway else addresses.gateways
-    outcomes = []
+    static, key = (device.address, "gw") if version == 4 else (device.ipv6_address, "gw6")
+    gateway = parse_address(device.options.get(key, ""))
+    gateways = addresses.gateways if version == 4 else addresses.active
+    if gateway and not gateway.is_link_local:
+        gateways = addresses.active & {gateway}
     for name, own, segment in state.switching.vlan_interfaces:
-        if segment is None or segment not in domain or not isinstance(own, IPv4Interface):
+        if segment is None or segment not in domain or own.version != version:
             continue
         if not any(
             ip in own.network and name in state.switching.address_owners.get(ip, ()) for ip in gateways
@@ -83,17 +116,28 @@ def routed_access(state: SiteState, segments: Collection[Segment], device: Guest
             continue
         lists = interface_filters(state.switches[name], segment.vlan)
         path = {(vlan_filter.entries, vlan_filter.routed == "in") for _, vlan_filter in lists}
-        clients = [device.address] if device.address else _sample_addresses(own.network)
-        outcomes += [client_access(state, "the guest", address, own.ip, [path]) for address in clients]
+        for address in [static] if static else _sample_addresses(own):
+            yield RoutedClient(address, own.ip, path)
+
+
+def routed_access(
+    state: SiteState, segments: Collection[Segment], device: GuestDevice, version: int
+) -> ConnectionOutcome:
+    """Return whether the filters of a guest's gateway let it open connections to other networks."""
+    outcomes = []
+    for address, gateway, filters in routed_clients(state, segments, device, version):
+        outcomes.append(client_access(state, "the guest", address, gateway, [filters]))
     worst = max(outcomes, key=severity, default=ConnectionOutcome())
     if any(outcome.health is not worst.health for outcome in outcomes):
         return replace(worst, health=Health.UNKNOWN)
     return worst
 
 
-def _sample_addresses(subnet: IPv4Network) -> list[IPv4Interface]:
+def _sample_addresses(gateway: IPv4Interface | IPv6Interface) -> list[IPv4Interface | IPv6Interface]:
+    # RouterOS omits the usual length of an IPv6 prefix.
+    subnet = gateway.network if gateway.version == 4 else ip_interface(f"{gateway.ip}/64").network
     indices = [subnet.num_addresses * eighths // 8 for eighths in (1, 4, 7)]
-    return [IPv4Interface((int(subnet[index]), subnet.prefixlen)) for index in indices]
+    return [ip_interface(f"{subnet[index]}/{subnet.prefixlen}") for index in indices]
 
 
 def _parse(texts: Iterable[str]) -> set[Address]:

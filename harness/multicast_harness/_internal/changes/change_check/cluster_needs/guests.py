@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Network
 from pathlib import PurePath
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.end_state.guest_vlans import (
@@ -16,6 +16,8 @@ from multicast_harness._internal.changes.needs.end_state.guest_vlans import (
     has_internal_name,
 )
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
+from multicast_harness._internal.changes.needs.filters.remote_access import web_connection
+from multicast_harness._internal.changes.needs.packets import first_packet
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.changes.needs.switching import outer_tag
 from multicast_harness._internal.ingest.guest_files import (
@@ -30,16 +32,20 @@ from multicast_harness._internal.site.link_rules import Segment
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import carried_vlans
 from multicast_harness._internal.site.vlan_ranges import format_vlans
+from multicast_harness._internal.text import abbreviate
 from ..blame import Culprit
 from ..hosts.proxmox_inputs import proxmox_files
 from ..hosts.proxmox_sdn import vnet_devices
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
-from ..losses import ConnectivityLoss, PossibleLoss
+from ..losses import ConnectivityLoss, PossibleDrop, PossibleLoss
 from ..needs_check import NeedsCheck
-from .guest_gateways import domain_addresses, routed_access
+from .guest_gateways import domain_addresses, possible_gateways, routed_access, routed_clients
+from .uncertain_paths import UncertainPaths
 
 _Finding = Unverified | ConnectivityLoss
 _USUAL_MTU = 1500
+_MAX_LISTED_GUESTS = 10
+_PERMIT_TRAFFIC = f"permit its traffic, or add --ignore-need {GUEST_VLANS} if it is meant to be isolated"
 _PLAIN_OPTIONS = frozenset({"name", "type", "queues", "firewall", "ip", "gw"})
 """The options that a new device may have besides its MAC address and automatic addressing."""
 
@@ -141,6 +147,7 @@ class GuestCheck:
     def __init__(self, needs: NeedsCheck, old_site: Site, new_site: Site) -> None:
         self._old = _Network(needs.old, old_site)
         self._new = _Network(needs.new, new_site)
+        self._uncertain = UncertainPaths(self._old.paths.state, self._new.paths.state)
         self._filtered_guests = {PurePath(key).stem for key in proxmox_files(old_site)}
         self._has_sdn = any(file.kind == "vnets.cfg" for file in proxmox_files(new_site).values())
 
@@ -162,9 +169,32 @@ class GuestCheck:
                 if earlier is not None and GUEST_VLANS not in self._new.state.setting.ignored:
                     findings += self._lost_gateway(device, earlier, node)
                 if GUEST_VLANS not in self._new.state.setting.ignored:
-                    findings += self._lost_routing(device, earlier, node)
+                    for version in (4, 6):
+                        findings += self._lost_routing(device, earlier, node, version)
+                        findings += self._uncertain_routing(device, node, version)
             faults = [finding for finding in findings if isinstance(finding, FaultyLine)]
             yield from faults[:1] or dict.fromkeys(findings)
+
+    def filter_assumptions(self, findings: Iterable[object]) -> Iterator[Assumption]:
+        """Name the guests for each switch or router whose filters drop more traffic."""
+        stricter = set()
+        for finding in findings:
+            if isinstance(finding, PossibleDrop):
+                stricter.add(finding.host)
+            elif isinstance(finding, ConnectivityLoss) and self._is_filter(finding):
+                stricter.add(finding.device)
+        guests = [f"guest {guest}" for guest in sorted({device.guest for device in self._new.devices})]
+        for name, switch in self._new.state.switches.items():
+            if guests and name in stricter:
+                reason = (
+                    f"the filters of {name} are assumed to drop only unwanted traffic between internal "
+                    f"subnets and {abbreviate(guests, _MAX_LISTED_GUESTS)}"
+                )
+                yield Unverified(file=switch.configuration.ledger.source, reason=reason).out_of_scope()
+
+    def _is_filter(self, loss: ConnectivityLoss) -> bool:
+        before, after = (network.state.switches.get(loss.device) for network in (self._old, self._new))
+        return loss.port == "firewall" or bool(before and after and before.device.acls != after.device.acls)
 
     def _new_vnets(self) -> Iterator[Unverified]:
         """Require that the known switch ports carry the VLAN of each new or changed VNet."""
@@ -223,8 +253,12 @@ class GuestCheck:
         old_segments = old.possible_segments(earlier, node if node in old_nodes else old_nodes[0])
         before = domain_addresses(old.paths.state, old_segments)
         after = domain_addresses(new.paths.state, new.possible_segments(device, node))
+        if before.active <= after.active:
+            return
         configured = {parse_address(device.options.get(key, "")) for key in ("gw", "gw6")} - {None}
-        gateways = before.active & configured if configured else before.gateways
+        gateways = (
+            before.active & configured if configured else possible_gateways(old.paths.state, old_segments)
+        )
         lost = min(map(str, gateways - after.active), default="")
         if not lost:
             return
@@ -236,26 +270,38 @@ class GuestCheck:
             doubt = _doubt(device, f"that network loses {lost}, which may be its gateway")
             yield EndangeredNeed.instead_of(doubt, remedy)
 
+    def _uncertain_routing(self, device: GuestDevice, node: str, version: int) -> Iterator[Unverified]:
+        segments = self._new.possible_segments(device, node)
+        for client in routed_clients(self._new.paths.state, segments, device, version):
+            request = first_packet(web_connection(device.guest, version), client.address.ip)
+            for name in self._uncertain.stricter_routers(client.gateway, request):
+                doubt = _doubt(device, f"a filter of {name} may begin to block its access to the Internet")
+                yield EndangeredNeed.instead_of(doubt, _PERMIT_TRAFFIC)
+
     def _lost_routing(
-        self, device: GuestDevice, earlier: GuestDevice | None, node: str
+        self, device: GuestDevice, earlier: GuestDevice | None, node: str, version: int
     ) -> Iterator[Unverified]:
         """Require that the filters of a device's gateway do not begin to isolate it."""
         old, new = self._old, self._new
-        after = routed_access(new.paths.state, new.possible_segments(device, node), device)
+        after = routed_access(new.paths.state, new.possible_segments(device, node), device, version)
         if after.health is Health.HEALTHY:
             return
         # A new guest may join a network that is already isolated.
         for old_node in old.nodes(earlier or device):
             before = routed_access(
-                old.paths.state, old.possible_segments(earlier or device, old_node), earlier or device
+                old.paths.state,
+                old.possible_segments(earlier or device, old_node),
+                earlier or device,
+                version,
             )
             if before.health.rank >= after.health.rank:
                 return
-        if after.health is Health.BROKEN and new.reach(device, node) and not new.is_multihomed(device):
-            yield _fault(device, after.reason)
+        is_certain = after.health is Health.BROKEN and (version == 4 or "gw6" in device.options)
+        reason = after.reason if version == 4 else f"over IPv6, {after.reason}"
+        if is_certain and new.reach(device, node) and not new.is_multihomed(device):
+            yield _fault(device, reason)
         else:
-            remedy = f"permit its traffic, or add --ignore-need {GUEST_VLANS} if it is meant to be isolated"
-            yield EndangeredNeed.instead_of(_doubt(device, after.reason), remedy)
+            yield EndangeredNeed.instead_of(_doubt(device, reason), _PERMIT_TRAFFIC)
 
     def _edited_device(
         self, device: GuestDevice, earlier: GuestDevice | None, node: str

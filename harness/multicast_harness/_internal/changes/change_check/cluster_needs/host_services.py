@@ -8,7 +8,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection, Health
 from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
-from multicast_harness._internal.changes.needs.state import parse_address
+from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.ingest.address_references import setting_files
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.host_service_files import (
@@ -17,6 +17,7 @@ from multicast_harness._internal.ingest.host_service_files import (
     etc_path,
     read_server_list,
     service_port,
+    used_servers,
 )
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.storage_files import read_storage_servers
@@ -34,7 +35,11 @@ def service_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unveri
         node, port = match_device_name(member.host, needs.new.running), service_port(member)
         if not node or needs.new.hosts[node].configuration is None:
             continue
-        earlier = read_server_list(old_files.get((member.host, etc_path(member))))
+        old_file = old_files.get((member.host, etc_path(member)))
+        earlier = read_server_list(old_file)
+        is_edited = earlier.servers != read_server_list(member).servers
+        if is_edited and changes_only_service_servers(old_file, member, needs, new):
+            yield from _untested_servers(member, old, new)
         for server in read_server_list(member).servers:
             is_kept = server in earlier.servers and node in needs.old.running
             before = _health(needs.before, node, server, port) if is_kept else Health.HEALTHY
@@ -48,6 +53,29 @@ def service_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unveri
                 yield Unverified(file=member.name, reason=f"{node} may not reach {title}", needs_input=True)
             elif not is_kept:
                 yield Unverified(file=member.name, reason=f"{title} is assumed to answer").out_of_scope()
+
+
+def service_queries(state: SiteState, site: Site) -> Iterator[Connection]:
+    """Yield a query from each node to each of its servers."""
+    for member in filter(service_port, setting_files(site.inputs)):
+        if node := match_device_name(member.host, state.running):
+            for server in read_server_list(member).servers:
+                address = parse_address(state.hosts[node].names.get(server, server)) or REMOTE_SERVER
+                if not address.is_loopback:
+                    yield Connection(
+                        sender=node, receiver="", destination=address, protocol=UDP, port=service_port(member)
+                    )
+
+
+def _untested_servers(member: Member, old: Site, new: Site) -> Iterator[Unverified]:
+    """Yield a doubt if all servers of a node are addresses that no device uses for that service in OLD."""
+    port, servers = service_port(member), []
+    for other in setting_files(new.inputs):
+        if other.host == member.host and service_port(other) == port:
+            servers += read_server_list(other).servers
+    if all(map(parse_address, servers)) and used_servers(old.inputs, port).isdisjoint(servers):
+        reason = f"{member.host} depends on servers that no device uses today: {', '.join(servers)}"
+        yield Unverified(file=member.name, reason=reason, remedy="keep a current server", needs_input=True)
 
 
 def changes_only_service_servers(old: Member | None, new: Member, needs: NeedsCheck, site: Site) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from ipaddress import IPv4Network
 from itertools import permutations
 
@@ -10,7 +11,11 @@ from multicast_harness._internal.changes.needs.assessment import Assessment, sev
 from multicast_harness._internal.changes.needs.delivery import Connection, ConnectionOutcome, Health
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.state import parse_address
-from multicast_harness._internal.ingest.address_references import migration_network, setting_files
+from multicast_harness._internal.ingest.address_references import (
+    has_insecure_migration,
+    migration_network,
+    setting_files,
+)
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.storage_files import read_drbd_endpoints
 from multicast_harness._internal.net.wire.membership import Address
@@ -18,11 +23,19 @@ from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 
 _Endpoints = list[tuple[Address | None, int]]
+_FIRST_DATA_PORT = 60000
+_FURTHER_DATA_PORTS = (60001, 60049)
+"""Samples of the ports that an insecure migration uses if the first port is taken."""
 
 
 def replication_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverified]:
     """Yield a finding if an unchanged migration network or a DRBD resource gets worse."""
     old_networks = set(map(migration_network, setting_files(old.inputs)))
+    insecure = next(filter(has_insecure_migration, setting_files(new.inputs)), None)
+    if insecure is not None:
+        network = migration_network(insecure)
+        before, after = _data_transfer(needs.before, network), _data_transfer(needs.after, network)
+        yield from regression_findings(insecure.name, "insecure migration", before, after)
     seen: set[object] = set()
     for member in setting_files(new.inputs):
         network = migration_network(member)
@@ -47,14 +60,30 @@ def regression_findings(
         yield kind(file=file, reason=f"{title} is {after.health}: {after.reason}", needs_input=True)
 
 
-def _migration(assessment: Assessment, network: IPv4Network) -> ConnectionOutcome:
+def _data_transfer(assessment: Assessment, network: IPv4Network | None) -> ConnectionOutcome:
+    """Trace the ports of insecure migrations. Only the first port is certainly needed."""
+    outcomes = [_migration(assessment, network, _FIRST_DATA_PORT)]
+    for port in _FURTHER_DATA_PORTS:
+        outcome = _migration(assessment, network, port)
+        outcomes.append(
+            replace(outcome, health=Health.UNKNOWN) if outcome.health is Health.BROKEN else outcome
+        )
+    return max(outcomes, key=severity)
+
+
+def _migration(assessment: Assessment, network: IPv4Network | None, port: int = 22) -> ConnectionOutcome:
+    """Trace a port between the nodes. Without a network, they use their management addresses."""
+    if network is None:
+        ssh = next((need.connections for need in assessment.catalogue if need.name == "ssh"), ())
+        outcomes = [assessment.outcome(replace(connection, port=port)) for connection in ssh]
+        return max(outcomes, key=severity, default=ConnectionOutcome())
     endpoints: _Endpoints = []
     for host in configured_nodes(assessment.state):
         addresses = {own.value.ip for own in host.addresses if own.value.ip in network}
         if len(addresses) != 1:
             reason = f"{host.name} needs exactly one address in {network}"
             return ConnectionOutcome(Health.BROKEN, reason, is_guess=host.has_unknown_address)
-        endpoints.append((addresses.pop(), 22))
+        endpoints.append((addresses.pop(), port))
     return _mesh(assessment, endpoints)
 
 

@@ -234,6 +234,15 @@ class StorageCheck:
         return {address for address, _, _ in old ^ new if not self._needs.new.owner_of(address)}
 
 
+def storage_connections(state: SiteState, site: Site) -> Iterator[Connection]:
+    """Yield the nodes' connections to the servers with known addresses, with one port for each service."""
+    for server in read_storage_servers(site.inputs):
+        for host in configured_nodes(state):
+            if _is_client(host.name, server) and (connection := _connection(state, host.name, server)):
+                yield connection
+                yield from (replace(connection, port=ports[0]) for ports in server.further_ports)
+
+
 def _is_client(node: str, server: StorageServer) -> bool:
     return not server.nodes or bool(match_device_name(node, server.nodes))
 

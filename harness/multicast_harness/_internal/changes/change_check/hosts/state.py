@@ -23,7 +23,7 @@ from multicast_harness._internal.ingest.site_network.inactive_interfaces import 
     inactive_interfaces,
     without_arp,
 )
-from multicast_harness._internal.site.attachments import Attachment, FrameTracer, Tags
+from multicast_harness._internal.site.attachments import OVS, Attachment, FrameTracer, Tags
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.host_settings.table import FAILOVER_OPTIONS
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges
@@ -312,6 +312,10 @@ class HostComparison:
         after = self._new_tracer.from_guest(new_name, tags)
         loses_attachment = not before.issubset(after)
         if tags and loses_attachment:
+            bridge = self._new.device.bridges.get(new_name)
+            was_untagged = tags == (1,) and before <= self._new_tracer.from_guest(new_name)
+            if bridge and bridge.kind == OVS and was_untagged:
+                return [(Severity.UNVERIFIED, "no longer removes the tag of guests that specify tag 1")]
             was_carried = any(self._site.carries(attachment) for attachment in before)
             if not after and not was_carried:
                 return [(Severity.ASSUMED, _NOT_CARRIED)]

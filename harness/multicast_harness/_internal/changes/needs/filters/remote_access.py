@@ -25,6 +25,11 @@ OUTGOING_SERVICES = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260)
 """Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
 
 
+def web_connection(client: str, version: int) -> Connection:
+    """Return an HTTPS connection to the Internet."""
+    return Connection(sender=client, receiver="", destination=_REMOTE_SERVERS[version], port=443)
+
+
 def remote_access(assessment: Assessment, node: str, gateway: Address) -> ConnectionOutcome:
     """Return whether the filters on the path through a default gateway let a node open connections."""
     host = assessment.state.hosts[node]
