@@ -322,3 +322,37 @@ def test_further_copy_of_ceph_conf_must_match_the_others(check_hosts, more, is_p
     result = check_hosts(old, old | {"pve3/etc/pve/ceph.conf": text + more})
 
     assert (result.status == "passed") is is_passed
+
+
+@pytest.mark.parametrize(
+    ("options", "status"),
+    [
+        ({}, "failed"),
+        ({"accept_loss": ["firewall"]}, "unverified"),
+        ({"accept_loss": ["firewall"], "accept": ["connection-tracking"]}, "passed"),
+    ],
+)
+def test_firewall_must_keep_its_exception_for_corosync(check_hosts, options, status):
+    rules = "ct state established accept\nip saddr 10.0.10.0/24 udp dport 5405 accept\nip protocol udp drop"
+    old = SITE | {RULES: chain("input", rules)}
+
+    assert check_hosts(old, edited(old, RULES, "10.0.10.0", "10.0.11.0"), **options).status == status
+
+
+@pytest.mark.parametrize(
+    ("statement", "status"), [("interface ge-0/0/1.0 edge", "passed"), ("disable", "unverified")]
+)
+def test_junos_statement_that_becomes_a_block_is_not_removed(check_switches, statement, status):
+    old = (
+        "set system host-name sw\nset interfaces ge-0/0/1 description server\n"
+        "set interfaces ge-0/0/1 unit 0 family ethernet-switching port-mode access\nset protocols rstp"
+    )
+
+    assert check_switches(f"{old}\n", f"{old} {statement}\n").status == status
+
+
+def test_disabled_port_may_lose_its_negotiated_mode(check_hosts):
+    spare = "interface GigabitEthernet1/0/30\n switchport mode dynamic desirable\n shutdown\n"
+    old, new = (cluster() | catalyst(port) for port in (spare, access_port(30, "printer", 20)))
+
+    assert check_hosts(old, new).status == "passed"

@@ -188,6 +188,17 @@ def test_a_token_that_outgrows_the_consensus_timeout_is_unverified(check):
     assert "minimum of 12.78 s" in item.reason
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("more", "status"),
+    [("12000", "passed"), ("11000", "unverified"), ("12000\ntoken_coefficient: 2500", "unverified")],
+)
+def test_consensus_may_disregard_the_coefficient_if_it_exceeds_the_total_token_timeout(check, more, status):
+    new = weighted(1, 1, 1, totem=f"token: 10000\nconsensus: {more}")
+
+    assert check(weighted(1, 1, 1), new).status == status
+
+
 @pytest.mark.parametrize(("address", "status"), [("10.41.0.12", "passed"), ("10.41.0.11", "failed")])
 def test_new_link_passes_only_if_it_connects_all_nodes(check_hosts, address, status):
     new = cluster(second_link=True)["corosync.conf"].replace("config_version: 2", "config_version: 3")

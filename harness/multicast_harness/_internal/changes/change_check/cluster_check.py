@@ -291,7 +291,7 @@ class ClusterCheck:
         if warning:
             remarks.append(f"warning: {warning}")
             has_new_timers = (old.token_s, old.consensus_s) != (new.token_s, new.consensus_s)
-            if has_new_timers:
+            if has_new_timers and not _has_usual_consensus(new):
                 doubts.append(warning)
         for trial in trials:
             remarks += trial.remarks()
@@ -409,6 +409,17 @@ def _uses_last_man_standing(config: ClusterConfig) -> bool:
 def _has_other_paths(config: ClusterConfig) -> bool:
     """Return whether a cluster has a second link or a quorum device."""
     return len(link_numbers(config)) > 1 or config.quorum.device is not None
+
+
+def _has_usual_consensus(config: ClusterConfig) -> bool:
+    """Return whether the consensus timeout is short only because it disregards the token coefficient.
+
+    According to corosync.conf(5), memberships become unstable if it is below the total token timeout.
+    """
+    if not config.token_ms:
+        return False
+    is_short = short_consensus(config.token_ms / 1000, config.consensus_s, len(config.nodes))
+    return not is_short and config.consensus_s > config.token_s
 
 
 def _has_tighter_timers(old: ClusterConfig, new: ClusterConfig) -> bool:

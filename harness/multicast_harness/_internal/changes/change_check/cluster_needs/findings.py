@@ -28,7 +28,7 @@ from .evaluated_files import revise_files
 from .guests import GuestCheck
 from .host_services import service_findings
 from .migration import revise_migration
-from .node_settings import node_faults, renamed_nodes
+from .node_settings import closed_cluster_ports, node_faults, renamed_nodes
 from .quorum_device import leftover_two_node, lost_tolerance, new_server_lines
 from .replication import replication_findings
 from .shared_resources import resource_findings
@@ -91,6 +91,7 @@ def revise_with_needs(
         revised = list(revise_migration(revised, needs, sites))
         revised += _outdated_copies(needs, *sites)
         revised += lost_tolerance(needs)
+        revised[:0] = closed_cluster_ports(needs)  # The verdict names the first loss.
         revised += needs.precautions()
         revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)

@@ -176,7 +176,7 @@ class GuestCheck:
             yield from faults[:1] or dict.fromkeys(findings)
 
     def filter_assumptions(self, findings: Iterable[object]) -> Iterator[Assumption]:
-        """Name the guests for each switch or router whose filters drop more traffic."""
+        """List the traffic that is not traced through each switch or router whose filters drop more."""
         stricter = set()
         for finding in findings:
             if isinstance(finding, PossibleDrop):
@@ -185,12 +185,17 @@ class GuestCheck:
                 stricter.add(finding.device)
         guests = [f"guest {guest}" for guest in sorted({device.guest for device in self._new.devices})]
         for name, switch in self._new.state.switches.items():
-            if guests and name in stricter:
+            if name not in stricter:
+                continue
+            file = switch.configuration.ledger.source
+            reason = f"the needs are assumed to cross the filters of {name} only on the modelled routes"
+            yield Unverified(file=file, reason=reason).out_of_scope()
+            if guests:
                 reason = (
                     f"the filters of {name} are assumed to drop only unwanted traffic between internal "
                     f"subnets and {abbreviate(guests, _MAX_LISTED_GUESTS)}"
                 )
-                yield Unverified(file=switch.configuration.ledger.source, reason=reason).out_of_scope()
+                yield Unverified(file=file, reason=reason).out_of_scope()
 
     def _is_filter(self, loss: ConnectivityLoss) -> bool:
         before, after = (network.state.switches.get(loss.device) for network in (self._old, self._new))

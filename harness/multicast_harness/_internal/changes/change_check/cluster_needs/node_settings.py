@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from ipaddress import IPv4Address
 
-from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.needs.delivery import CLIENT_PORT, Health
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.filters.remote_access import REMOTE_SERVER
 from multicast_harness._internal.changes.needs.state import parse_address
@@ -16,10 +17,12 @@ from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet
 from multicast_harness._internal.site.host_settings.defaults import resolve_bond
 from multicast_harness._internal.site.names import match_device_name
-from ..line_diff import FaultyLine, Unverified
+from ..line_diff import EndangeredNeed, FaultyLine, Unverified
+from ..losses import OPEN_CLUSTER_PORTS, ClosedClusterPort, ConnectivityLoss
 from ..needs_check import NeedsCheck
 
 _LOCALHOST = IPv4Address("127.0.0.1")
+_DISCARD_PORT = 9
 _LOCAL_SERVICE = 85
 """The port of pvedaemon, which stands for all services that listen only on the loopback interface."""
 
@@ -37,6 +40,30 @@ def node_faults(needs: NeedsCheck) -> Iterator[FaultyLine]:
             problems.append(f"the firewall of {host.name} no longer accepts local connections through lo")
         for problem in problems:
             yield FaultyLine(file=host.configuration.ledger.source, reason=problem)
+
+
+def closed_cluster_ports(needs: NeedsCheck) -> Iterator[ConnectivityLoss | Unverified]:
+    """Yield a loss and a doubt for each firewall whose exception for corosync no longer applies.
+
+    Connection tracking keeps kronosnet working, but not the services that usually share its exception.
+    """
+    closed = set(needs.after.tracked_ports - needs.before.tracked_ports)
+    for need in needs.before.catalogue:
+        for connection in need.connections:
+            node, port = connection.receiver, connection.port
+            if (node, port) not in closed or needs.before.outcome(connection).health is not Health.HEALTHY:
+                continue
+            if needs.before.outcome(replace(connection, port=_DISCARD_PORT)).health is not Health.BROKEN:
+                continue  # The port was open without an exception.
+            closed.remove((node, port))
+            reason = f"the firewall of {node} no longer opens UDP port {port} for {connection.sender}"
+            yield ClosedClusterPort(device=node, port="firewall", reason=reason)
+            yield EndangeredNeed(
+                file=needs.source,
+                reason=f"{reason}, so services such as DLM may be closed too",
+                code=AssumptionCode.CONNECTION_TRACKING,
+                remedy=OPEN_CLUSTER_PORTS,
+            )
 
 
 def renamed_nodes(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverified]:

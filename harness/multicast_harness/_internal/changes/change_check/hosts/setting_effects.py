@@ -77,7 +77,7 @@ EFFECTS: Mapping[str, SettingEffect] = {
 REMEDIES = {
     "miimon": f"set miimon to a value from 1 to {BRIEF_DELAY_MS}",
     "min_links": "keep the previous minimum number of links",
-    "name": "correct the card's name, or show the renamed card in its port's description or in an archive",
+    "name": "keep the interface's name, or show a renamed card in its port's description or in an archive",
     "second default route": "remove the second gateway, or give it a higher metric",
     "master": "make the interface a port of only one bond or bridge",
 }

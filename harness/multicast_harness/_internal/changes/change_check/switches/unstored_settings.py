@@ -119,7 +119,15 @@ class UnstoredSettings:
             or self._lists_same_vlans_in_use(change)
             or self._moves_with_address(change)
             or self._retired.explains(change)
+            or self._becomes_block(change)
         )
+
+    def _becomes_block(self, change: SettingChange) -> bool:
+        """Return whether a removed Junos statement, such as ``rstp;``, remains as the header of a block."""
+        if change.kind != "removed" or not self._switch.old.platform.startswith("junos"):
+            return False
+        prefix = f"{change.setting.clause} "
+        return any(str(clause).startswith(prefix) for clause, _ in statements(self._switch.pair.new))
 
     def _moves_with_address(self, change: SettingChange) -> bool:
         """Return whether a removed statement of an interface follows all its addresses to another VLAN."""
@@ -261,7 +269,7 @@ class UnstoredSettings:
         if subjects.issubset(self._disabled):
             return True
         # An idle port can still close a loop, and an unknown statement may have any effect.
-        is_known = bool(setting.note) or rule is not None
+        is_known = bool(setting.note) or rule is not None or (setting.is_used and change.kind == "removed")
         may_allow_loop = rule is not None and rule.effect in _ALLOWS_LOOP
         return is_known and not may_allow_loop and subjects.issubset(self._idle)
 
