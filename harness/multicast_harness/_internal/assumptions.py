@@ -157,6 +157,7 @@ class AssumptionCode(StrEnum):
     GATEWAY_PLACEMENT = "gateway-placement", AssumptionKind.GUESS
     GATEWAY_MTU = "gateway-mtu", AssumptionKind.GUESS
     DHCP_SERVER = "dhcp-server", AssumptionKind.GUESS
+    DISABLED_IPV6 = "disabled-ipv6", AssumptionKind.GUESS
     LONE_ADDRESS = "lone-address", AssumptionKind.GUESS
     NAME_RESOLUTION = "name-resolution", AssumptionKind.GUESS
     SWITCH_LINK = "switch-link", AssumptionKind.GUESS

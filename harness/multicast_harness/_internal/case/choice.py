@@ -81,7 +81,9 @@ def choose_fix(
     selection = _as_verified_proposal(selection, diagnosed, ranking)
     fix = _describe(selection, causes, ranking)
     if _is_complete_but_untested(selection, fix) and _heals_model(selection, fix, simulation, ranking.site):
-        fix = replace(fix, is_verified=True, tested_in="model")
+        superseded = {_partial_note(part.fix) for part in selection.parts if part.fix.tested_in == "model"}
+        notes = tuple(note for note in fix.notes if note not in superseded)
+        fix = replace(fix, is_verified=True, tested_in="model", notes=notes)
     findings = list(_implied_faults(selection, fix, ranking))
     if ranking.needs is None or fix.change.is_manual:
         fix = _with_start_advice(fix, reading, causes)
@@ -256,9 +258,7 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         if not is_listed and not _covers(selection, cause, ranking):
             remaining.append(f"{cause.title}; to fix it, {cause.kind.remedy}")
     if len(fixes) > 1:
-        notes += (
-            f"the {fix.tested_in} has verified only this part: {fix.text}" for fix in fixes if fix.is_verified
-        )
+        notes += (_partial_note(fix) for fix in fixes if fix.is_verified)
     broken = [need for need in selection.effect.unmet if need.health is Health.BROKEN]
     if ranking.needs is not None and selection.effect.diagnosed:
         if not all(part.causes for part in selection.parts):
@@ -278,6 +278,10 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         remaining=tuple(dict.fromkeys(remaining)),
     )
     return with_tested_steps(combined, selection.change)
+
+
+def _partial_note(part: CaseFix) -> str:
+    return f"the {part.tested_in} has verified only this part: {part.text}"
 
 
 def _clause(part: Proposal, ranking: Ranking) -> str:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from ..changes.needs.assessment import Assessment, NeedResult, Pair
 from ..changes.needs.catalogue import QUORUM, SSH
 from ..changes.needs.delivery import Health
+from ..changes.needs.end_state.disabled_ipv6 import disabled_ipv6_limits
 from ..changes.needs.end_state.results import end_state_needs
 from ..changes.needs.evidence import drifted_hosts, listing_of
 from ..changes.needs.running_state import unusable_interfaces
@@ -93,6 +94,8 @@ class SiteNeeds:
         end = self._assess(state)
         if _impairs_addresses(self._start, end):
             return NeedEffect(impairs_need=True)
+        if any(disabled_ipv6_limits(self._start, end)):
+            return NeedEffect()
         after = end.needs
         restored: set[_Item] = set()
         for name, need in after.items():

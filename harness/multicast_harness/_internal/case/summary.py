@@ -12,7 +12,7 @@ from ..diagnosis.ranking import cited_facts, is_strong
 from ..diagnosis.topics.pacemaker.resource_findings import states_reason
 from ..diagnosis.topics.simulation import ModelFinding
 from ..errors import ExitCode
-from ..facts import ClusterLink, ClusterSeen, TotemLogged
+from ..facts import ClusterLink, ClusterSeen, Snooping, TotemLogged
 from ..facts.hosts import KnetLink
 from ..facts.log_context import Severity
 from ..facts.logs import EventKind, LogEvent
@@ -265,9 +265,18 @@ def _is_only_predicted(cause: Cause) -> bool:
     return is_repaired and cause.doubtful and not cause.explained_by
 
 
+def _clause(cause: Cause) -> str:
+    """Return the title of a cause as a clause that does not deny a querier which the input shows."""
+    if cause.key == "snooping-without-querier":
+        for evidence in cause.against:
+            if any(isinstance(fact, Snooping) and fact.querier for fact in evidence.facts):
+                return "group memberships expire on a snooping switch, although a querier is enabled"
+    return _CLAUSES.get(cause.title, cause.title)
+
+
 def _located(cause: Cause) -> str:
     """Return the title of a cause, adding the affected devices that the title does not name."""
-    title = _CLAUSES.get(cause.title, cause.title)
+    title = _clause(cause)
     devices = [name for name in cause.devices if not _mentions(title, name)]
     if len(devices) < len(cause.devices) or not devices:
         # The title describes one site. A site with a peer is a symptom, which the title summarises.

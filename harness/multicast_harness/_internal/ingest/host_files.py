@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterator
 
 from ..site.host_files import HOSTS_FILE, HostFile
+from ..site.scripts.kernel_commands import KernelCommand
+from ..site.scripts.startup_lines import SYSCTL_CONF, parse_startup_file
 from .bundles import Member
 from .bundles.catalogue import has_network_settings
 from .bundles.file_sets import NetworkFiles
@@ -15,7 +17,7 @@ from .configs.base.line_coverage import LineCoverage
 from .configs.linux.file_splitting import split_host_files
 from .configs.read import Configuration
 from .file_parser import InputFile
-from .host_inputs import RunningState, network_files, recorded_network
+from .host_inputs import RunningState, is_sysctl, network_files, recorded_network
 from .live_commands import LIVE_NETWORK, parse_live_commands
 from .load import Site
 from .outputs.base.text import numbered_lines
@@ -70,6 +72,17 @@ def _live_commands(site: Site, host: str) -> Iterator[HostFile]:
             yield HostFile(
                 path=file.path, name=file.name, text=file.text(), commands=commands, undo=tuple(network.undo)
             )
+
+
+def recorded_ipv6_sysctls(site: Site, configuration: Configuration) -> Iterator[KernelCommand]:
+    """Yield the values of disable_ipv6 in the archive of a host, as assignments."""
+    hosts = {file.member.host for file in site.files if file.member.name == configuration.ledger.source}
+    for member in (*site.inputs.members, *site.inputs.kernel_state):
+        if member.host in hosts and is_sysctl(member):
+            # A listing has the syntax of a sysctl file.
+            text = "\n".join(line for line in read_text(member).split("\n") if "disable_ipv6" in line)
+            for assignment in parse_startup_file(SYSCTL_CONF, text):
+                yield from assignment.commands
 
 
 def is_suse(site: Site) -> bool:

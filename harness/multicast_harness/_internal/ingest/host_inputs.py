@@ -197,14 +197,18 @@ def _observed_state(
     """Parse the listings of a host's interfaces, routes and kernel settings, as the diagnosis does."""
     facts: list[Fact] = []
     for member in members:
-        is_sysctl = member.command.startswith("sysctl") or member.item == "commands/sysctl.txt"
-        if is_sysctl or _STATE.fullmatch(member.command):
+        if is_sysctl(member) or _STATE.fullmatch(member.command):
             reading = parse(member)
             facts += reading.facts
             # sysctl prints errors between the values, for the settings that it cannot read.
-            if reading.unknown and not (is_sysctl and reading.sections):
+            if reading.unknown and not (is_sysctl(member) and reading.sections):
                 selection.assume(member.name, _DAMAGED)
     return HostState("", facts)
+
+
+def is_sysctl(member: Member) -> bool:
+    """Return whether an input file lists a host's kernel settings."""
+    return member.command.startswith("sysctl") or member.item == "commands/sysctl.txt"
 
 
 def _json_records(selection: Selection, members: Sequence[Member], command: re.Pattern[str]) -> list[Record]:

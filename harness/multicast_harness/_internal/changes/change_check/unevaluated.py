@@ -10,7 +10,7 @@ from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE
 from multicast_harness._internal.ingest.bundles.service_files import is_ceph_file, is_proxmox_file, service_of
 from multicast_harness._internal.ingest.configs.linux.ceph import network_digest
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
-from multicast_harness._internal.ingest.host_inputs import network_files
+from multicast_harness._internal.ingest.host_inputs import is_sysctl, network_files
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.host_files import HOSTS_FILE
 
@@ -79,11 +79,6 @@ def _include_lines(inputs: Inputs) -> Iterator[Member]:
 def is_compared_separately(member: Member) -> bool:
     """Return whether a file is compared by its meaning instead of line by line."""
     return is_proxmox_file(member) or bool(service_of(member)) or member.path == HOSTS_FILE
-
-
-def is_sysctl(member: Member) -> bool:
-    """Return whether an input file lists a host's kernel settings."""
-    return member.command.startswith("sysctl") or member.item == "commands/sysctl.txt"
 
 
 def _records(member: Member) -> list[str]:

@@ -32,6 +32,7 @@ from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.devices import VlanFilter
 from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
+    Subject,
 )
 from .evidence import has_settled_hooks
 from .hooks.effects import hook_effects, keeps_paths
@@ -187,10 +188,23 @@ def _host_lines(
         scope = LineScope(subjects=frozenset(configuration.ledger.subjects(line)))
         prefixes = configuration.device.rule_sources.get(line.number, ())
         sources = tuple(map(ip_network, prefixes)) if all(prefixes) else ()
-        yield IgnoredLine(assumption=assumption, scope=scope, ruleset=_hook_ruleset(command), sources=sources)
+        yield IgnoredLine(
+            assumption=assumption,
+            scope=scope,
+            selector=Selector.IPV6 if _sets_ipv6_sysctl(command) else Selector.ANY,
+            ruleset=_hook_ruleset(command),
+            sources=sources,
+        )
     for interface, selector, assumption in filtering_settings(configuration):
         scope = LineScope(subjects=frozenset({interface}))
         yield IgnoredLine(assumption=assumption, scope=scope, selector=selector)
+
+
+def _sets_ipv6_sysctl(command: KernelCommand | None) -> bool:
+    """Return whether a command sets an IPv6 parameter of an interface, which cannot affect IPv4."""
+    if command is None or command.subject is not Subject.SYSCTL:
+        return False
+    return command.target.startswith(("net/ipv6/conf/", "net/ipv6/neigh/"))
 
 
 def _limited_to_stanza(ignored: IgnoredLine, configuration: Configuration) -> IgnoredLine:

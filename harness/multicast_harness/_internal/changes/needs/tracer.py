@@ -210,7 +210,8 @@ class Tracer:
         firewall = self._firewall(host)
         if firewall is None:
             return
-        ports = self._hosts[host].bridge_ports_below(interface) if firewall.bridge_filters else ()
+        ports = self._hosts[host].bridge_ports_below(interface) if firewall.bridge_filters else []
+        ports = [port for port in ports if Card(host, port) not in self._switching.dark]
         decisions = [
             firewall.decide(direction, replace(each, interface=interface), ports) for each in packets
         ]

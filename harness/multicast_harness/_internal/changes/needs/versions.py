@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host
 from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.edited_archives import has_edited_front_end
 from multicast_harness._internal.ingest.ha_status import HaStatus, read_ha_status
-from multicast_harness._internal.ingest.host_files import find_host_files, is_suse
+from multicast_harness._internal.ingest.host_files import find_host_files, is_suse, recorded_ipv6_sysctls
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls import FirewallFiles, SiteFirewalls
 from multicast_harness._internal.ingest.site_network.assumptions import guessed_links, guessed_ports
@@ -32,6 +32,7 @@ from multicast_harness._internal.site.descriptions import link_labels
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.names import base_name, match_device_name, to_scenario_name
 from multicast_harness._internal.site.neighbours import Neighbour
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
 from .card_names import renamed_cards
 from .cluster_stack import guess_policy, lacks
 from .cluster_versions import resolve_clusters, version_assumptions
@@ -343,7 +344,16 @@ class _Resolver:
             down=frozenset(inactive_interfaces(configuration, baseline)),
             named_address=named_address,
             files=self._host_files(index, name, configuration),
+            recorded_sysctls=self._recorded_sysctls(index, name),
         )
+
+    def _recorded_sysctls(self, index: int, name: str) -> tuple[KernelCommand, ...]:
+        """Return the IPv6 sysctls from the host's archive in one version, or else from its archive in OLD."""
+        for version in dict.fromkeys((index, _OLD)):
+            configuration = self._configurations[version].get(name)
+            if configuration and (found := tuple(recorded_ipv6_sysctls(self._sites[version], configuration))):
+                return found
+        return ()
 
     def _host_files(self, index: int, name: str, configuration: Configuration) -> tuple[HostFile, ...]:
         """Return the files of a host from the version that contains its configuration."""

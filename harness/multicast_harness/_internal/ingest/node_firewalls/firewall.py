@@ -92,7 +92,7 @@ class NodeFirewall:
     def decide(self, direction: Direction, packet: Packet, bridge_ports: Sequence[str] = ()) -> Decision:
         """Return whether a packet passes. If its interface is empty, it may use any interface but lo.
 
-        A bridge table counts unless it certainly passes the packet on one of the ``bridge_ports``.
+        The result is unknown if a bridge table drops the packet on only some of the ``bridge_ports``.
         """
         if (direction, packet) not in self._decisions:
             self._decisions[direction, packet] = self._decide(direction, packet)
@@ -105,8 +105,9 @@ class NodeFirewall:
             ]
             if all(on_port.passes is False for on_port in on_ports):
                 return on_ports[0]
-            if decision.passes and not any(on_port.passes for on_port in on_ports):
-                decision = replace(on_ports[0], passes=None)
+            drops = [on_port for on_port in on_ports if not on_port.passes]
+            if decision.passes and drops:
+                decision = replace(drops[0], passes=None)
         return decision
 
     def source_translation(self, packet: Packet) -> Decision | None:
@@ -125,8 +126,8 @@ class NodeFirewall:
 
     @cached_property
     def _translates_sources(self) -> bool:
-        for rules in self._filters:
-            if any(chain.translates for chain, _ in rules.ruleset.base_chains(4, "postrouting")):
+        for rules, version in product(self._filters, (4, 6)):
+            if any(chain.translates for chain, _ in rules.ruleset.base_chains(version, "postrouting")):
                 return True
         return False
 

@@ -149,6 +149,8 @@ class Host:
     recorded: RecordedState = field(default_factory=RecordedState)
     files: tuple[HostFile, ...] = ()
     """The files that configure the network. Only a rollout has them."""
+    recorded_sysctls: tuple[KernelCommand, ...] = ()
+    """The values of disable_ipv6 in the host's archive, as assignments."""
 
     @cached_property
     def tracer(self) -> FrameTracer:
@@ -295,7 +297,7 @@ class Host:
         """Return a fault that is predicted to block the packets from an interface to a peer, or None."""
         for fault in self.faults:
             repair = fault.repair
-            if repair.options.get("--ip-proto") == "udp" and not is_udp:
+            if repair.options.get("--ip-proto") in {"udp", "igmp"} and not is_udp:
                 continue
             layers = [layer.name for layer in self.device.network.stack(self.tracer.interfaces[interface])]
             is_on_path = repair.interface in {"", *layers} or repair.subject is Subject.ROUTE

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import NamedTuple
 
 from multicast_harness._internal.changes.change_check.inputs.snapshot_files import parse_snapshots
@@ -16,6 +16,12 @@ from .ordering.candidates import alternatives, best_order
 from .ordering.steps import with_undo_versions
 from .ordering.syntax import StepParser
 from .recorded_state import with_recorded_state
+from .regained_carriers import parse_with_regained_carriers
+
+
+class _Sites(NamedTuple):
+    old: Site
+    new: Site
 
 
 class PredictedInstructions(NamedTuple):
@@ -27,7 +33,12 @@ class PredictedInstructions(NamedTuple):
 
 def predict_instructions(old: Site, new: Site, on_progress: Callable[[str], None]) -> PredictedInstructions:
     """Return the instructions of the procedure that a rehearsal would prefer. Raises HarnessError."""
-    old, new = parse_snapshots(*apply_edits(old, new), lambda _name: None, from_files=())
+    loaded = apply_edits(old, new)
+
+    def parse(from_files: Collection[str]) -> _Sites:
+        return _Sites(*parse_snapshots(*loaded, lambda _name: None, from_files))
+
+    (old, new), _hosts = parse_with_regained_carriers(parse)
     start, end = with_recorded_state(Cablings([old, new]).versions, old).states
     parser = StepParser(start, end, {})
     procedure, is_safe = best_order(parser)

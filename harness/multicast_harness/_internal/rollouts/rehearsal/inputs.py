@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -16,14 +15,8 @@ from multicast_harness._internal.changes.change_check.inputs.snapshot_files impo
 from multicast_harness._internal.changes.change_check.needs_check import NeedOptions, cluster_file_name
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
 from multicast_harness._internal.changes.needs.cluster_versions import NoClusterError
-from multicast_harness._internal.changes.needs.running_state import (
-    cards_without_carrier,
-    hosts_that_regain_carrier,
-)
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.changes.needs.versions import resolve_versions
 from multicast_harness._internal.changes.tickets.check import CommandFile
-from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.tickets.editor import Command
@@ -31,6 +24,7 @@ from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from ..procedures.ordering.procedures import RolloutProcedure
 from ..procedures.ordering.syntax import StepParser
 from ..procedures.recorded_state import with_recorded_state
+from ..procedures.regained_carriers import parse_with_regained_carriers
 from . import ticket_steps
 from .given_steps import StepLine, given_procedure
 from .intermediate_states import IntermediateState, reject_idle_steps
@@ -154,33 +148,8 @@ def read_inputs(
             _last_command, after = edits[-1]
         return RehearsalInputs(old=before, new=after, steps=steps, folders={}, tickets=tickets, edits=edits)
 
-    inputs, hosts_from_files = _parse_with_regained_carriers(parse)
+    inputs, hosts_from_files = parse_with_regained_carriers(parse)
     return replace(inputs, folders=_read_folders(old, steps, hosts_from_files, options))
-
-
-def _parse_with_regained_carriers(
-    parse: Callable[[Collection[str]], RehearsalInputs],
-) -> tuple[RehearsalInputs, set[str]]:
-    """Return the inputs, and the hosts that are built from their files because they regain a carrier.
-
-    ``parse`` takes the hosts that must be built without their running state.
-    """
-    as_collected = parse(())
-    cards_by_host = cards_without_carrier(as_collected.old)
-    if not cards_by_host or not _shuts_down_any_port(as_collected.old):
-        return as_collected, set()
-
-    # Only the files show which of these cards are in use, and to which ports they belong.
-    as_configured = parse(cards_by_host.keys())
-    regaining_hosts: set[str] = set()
-    with suppress(HarnessError):  # Resolving the original inputs reports the same error.
-        old, new = resolve_versions((as_configured.old, as_configured.new)).states
-        regaining_hosts = hosts_that_regain_carrier(cards_by_host, old, new)
-    if not regaining_hosts:
-        return as_collected, regaining_hosts
-    if regaining_hosts == cards_by_host.keys():
-        return as_configured, regaining_hosts
-    return parse(regaining_hosts), regaining_hosts
 
 
 def _read_folders(
@@ -193,11 +162,3 @@ def _read_folders(
             if name not in folders:
                 folders[name] = IntermediateState.read(old, path, hosts_from_files, options)
     return folders
-
-
-def _shuts_down_any_port(site: Site) -> bool:
-    for switch in site.switches:
-        ports = (*switch.device.ports.values(), *switch.device.lags.values())
-        if any(port.is_down for port in ports):
-            return True
-    return False

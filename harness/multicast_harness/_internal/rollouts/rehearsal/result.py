@@ -385,6 +385,9 @@ class Rehearsal:
         yield f"Needs before and after the rollout{condition}:"
         for title, before, after in self.need_states:
             yield f"  {title}: {before} -> {after}"
+        start = self.outcome.recommended.results[0].slot.transition.after
+        if stopped := sorted(start.files.keys() - start.running.keys()):
+            yield f"  not counted before the rollout: {join_names(stopped)} (corosync is not running)"
         yield from assumption_lines(self.assumptions, self.end_state.nodes, show_all=show_all)
 
     def _next_step_lines(self, *, show_all: bool) -> Iterator[str]:

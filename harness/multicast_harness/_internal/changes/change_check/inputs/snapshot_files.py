@@ -39,12 +39,12 @@ from multicast_harness._internal.ingest.edited_archives import (
 )
 from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
-from multicast_harness._internal.ingest.host_inputs import network_files
+from multicast_harness._internal.ingest.host_inputs import is_sysctl, network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.switch_state import with_reported_mtus
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from ..line_diff import Unverified
-from ..unevaluated import is_compared_separately, is_sysctl, unevaluated_settings
+from ..unevaluated import is_compared_separately, unevaluated_settings
 from .partial_site import complete_site
 from .written_fix import is_written_fix, load_old, load_written_fix
 

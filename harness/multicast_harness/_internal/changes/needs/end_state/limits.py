@@ -15,6 +15,7 @@ from ..assessment import Assessment
 from ..delivery import Health
 from ..state import SiteState
 from ..switching import AccessList
+from .disabled_ipv6 import disabled_ipv6_limits
 from .gateways import Gateways, PacketSize
 from .host_behaviour import tool_assumptions
 from .leases import default_slaac_limits, lease_limits
@@ -31,6 +32,7 @@ def limit_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator
         *_gateway_mtus(Gateways(old, old), gateways),
         *lease_limits(old.state, new.state),
         *default_slaac_limits(old, new),
+        *disabled_ipv6_limits(old, new),
         *_lone_addresses(Subnets(old, new)),
         *_filters(old.state, new.state),
     )

@@ -26,7 +26,7 @@ from .iptables_extensions import (
 from .iptables_matches import MARK_OPTIONS, match_conditions, parse_mark
 from .names import PROTOCOLS, masked_address, number
 from .packet import ICMPV6, TCP, UDP
-from .rules import Action, UnknownAction, UnsupportedRuleError
+from .rules import Action, UnknownAction, UnsupportedRuleError, without_ports
 
 _COMMANDS = {
     "--append": "-A",
@@ -456,5 +456,5 @@ def _mark(tokens: tuple[str, ...]) -> tuple[int, int] | None:
 
 
 def _new_source(tokens: tuple[str, ...]) -> str:
-    """Return the IPv4 address in the options of SNAT, without its ports."""
-    return tokens[1].partition(":")[0] if len(tokens) > 1 and "--to-source".startswith(tokens[0]) else ""
+    """Return the address in the options of SNAT, without its ports."""
+    return without_ports(tokens[1]) if len(tokens) > 1 and "--to-source".startswith(tokens[0]) else ""

@@ -27,7 +27,7 @@ from .nft_selectors import HEADER_NEEDS, IPV4, IPV6, SELECTORS, UNKNOWN_SELECTOR
 from .nft_sets import NamedSet, Sets, join_value, split_elements, with_definitions
 from .nft_statements import Statement, unquoted
 from .packet import ICMP, ICMPV6, IGMP
-from .rules import Action, Effect, FirewallRule, UnknownAction, UnsupportedRuleError
+from .rules import Action, Effect, FirewallRule, UnknownAction, UnsupportedRuleError, without_ports
 
 _IP_VERSIONS = {"ip": 4, "ip6": 6}
 _VERDICTS = {
@@ -232,7 +232,7 @@ class _RuleReader:
             tokens=self._defined(words),
             effect=effect,
             fields=frozenset(fields),
-            source="".join(source).partition(":")[0],
+            source=without_ports("".join(source)),
         )
         self._emit(Action.UNKNOWN, unknown_action=action)
 
@@ -248,7 +248,11 @@ class _RuleReader:
         elif (phrase := self._take_pattern(_PHRASE))[0]:
             self._apply_phrase(*phrase)
         elif word in _FINAL_STATEMENTS:
-            self._emit_unknown(word, self._take(len(self._words)), _FINAL_STATEMENTS[word])
+            words = self._take(len(self._words))
+            family = "".join(words[1:2])
+            if word == "snat" and family in _IP_VERSIONS and self._statement.family == "inet":
+                self._require(IPV4 if family == "ip" else IPV6)  # The other family skips the statement.
+            self._emit_unknown(word, words, _FINAL_STATEMENTS[word])
         else:
             self._expression()
 

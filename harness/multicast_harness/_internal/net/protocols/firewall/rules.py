@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from functools import lru_cache
-from ipaddress import IPv4Address
+from ipaddress import ip_address
 from typing import assert_never
 
 from .conditions import AnyOf, Condition, Field, MatchKind, UnknownMatch, simple_conditions
@@ -96,12 +96,21 @@ class UnknownAction:
     source: str = ""
 
     def replaces_source(self, address: str) -> bool:
-        """Return whether the action certainly gives a packet from an IPv4 address another source."""
+        """Return whether the action certainly gives a packet from an address another source."""
         try:
-            ends = [IPv4Address(end) for end in self.source.split("-")]
-            return not ends[0] <= IPv4Address(address) <= ends[-1]
-        except ValueError:  # The rule specifies neither an IPv4 address nor a range.
+            ends = [ip_address(end) for end in self.source.split("-")]
+            own = ip_address(address)
+        except ValueError:  # The rule specifies neither an address nor a range.
             return False
+        return own.version == ends[0].version and not int(ends[0]) <= int(own) <= int(ends[-1])
+
+
+def without_ports(target: str) -> str:
+    """Return the address or the range in the target of a NAT rule, such as ``[fd00::1]:5405``."""
+    if target.startswith("["):
+        return target.rpartition("]")[0].replace("[", "").replace("]", "")
+    is_ipv6 = target.count(":") > 1
+    return target if is_ipv6 else target.partition(":")[0]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
