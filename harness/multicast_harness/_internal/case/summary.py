@@ -241,7 +241,9 @@ def _state(observed: Symptom) -> str:
 def _cause(reading: Reading) -> str:
     probable, alternatives = reading.assessment.faults, reading.assessment.alternatives
     if probable:
-        more = f"; in addition, {_located(probable[1])}" if len(probable) > 1 else ""
+        # A fault elsewhere is more informative than a second fault on the same devices.
+        others = sorted(probable[1:], key=lambda cause: cause.devices == probable[0].devices)
+        more = f"; in addition, {_located(others[0])}" if others else ""
         if further := len(probable[2:]):
             more += f"; {'one further fault was' if further == 1 else f'{further} further faults were'} found"
         if predicted := [_located(cause) for cause in reading.faults if _is_only_predicted(cause)]:

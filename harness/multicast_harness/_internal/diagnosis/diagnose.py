@@ -21,7 +21,7 @@ from .review.leads import describe_leads, find_leads
 from .review.summary import review
 from .risks import as_risk
 from .rule_types import CauseDefinition, DiagnosisRule, Weight
-from .topics.firewall.firewalls import drops_cluster_traffic, is_superseded
+from .topics.firewall.firewalls import blocked_query_sources, drops_cluster_traffic, is_superseded
 from .topics.multicast.switch_findings import find_snooping_disabled
 from .topics.simulation import ModelFinding
 
@@ -219,6 +219,10 @@ def _unverified_verdict(case: FactIndex, unexplained: Sequence[Gap]) -> str:
     ]:
         at = join_names(firewall.where for firewall in unsure) or "a host"
         dropped = join_names(firewall.traffic for firewall in unsure)
+        sources = [blocked_query_sources(case, firewall) for firewall in unsure]
+        if all(sources):
+            networks = join_names(sorted(set().union(*sources)))
+            return f"{at} may drop {dropped}; check that the querier's address is outside {networks}"
         return f"{at} may drop {dropped}; add the output of `iptables -S; ip -br address` to check"
     if case.failing and case.traffic.uses_multicast:
         return "multicast was lost, but the input is not sufficient to determine the cause"

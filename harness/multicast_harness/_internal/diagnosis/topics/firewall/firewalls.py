@@ -86,6 +86,17 @@ def drops_cluster_traffic(case: FactIndex, one: HostFilter) -> bool | None:
     return verdicts.pop() if len(verdicts) == 1 else None
 
 
+def blocked_query_sources(case: FactIndex, one: HostFilter) -> list[str]:
+    """Return the networks whose queries a firewall drops, provided that it passes all other queries."""
+    listing = cited_listing(case, one)
+    if listing is None or one.drops is not Filtered.IGMP:
+        return []
+    blocked = [origin for origin in _cluster_origins(case, one, listing) if origin.drops is not False]
+    if all(origin.drops and origin.network for origin in blocked):
+        return [origin.network for origin in blocked]
+    return []
+
+
 def is_superseded(case: FactIndex, one: HostFilter) -> bool:
     """Return whether a result is superseded by a result for the real group, or by a more detailed listing."""
     flows, is_data = case.traffic.flows, one.drops in {Filtered.MULTICAST, Filtered.SENT}
