@@ -227,7 +227,7 @@ def test_default_rules_of_the_two_proxmox_firewalls_differ(
         assert firewall_of(site).decide(direction, packet).passes is passes
 
 
-@pytest.mark.parametrize(("ports", "passes"), [(["bond0"], False), (["bond0", "eno3"], True), ([], True)])
+@pytest.mark.parametrize(("ports", "passes"), [(["bond0"], False), (["bond0", "eno3"], None), ([], True)])
 def test_bridge_table_drops_only_packets_that_must_use_a_matching_port(load, ports, passes):
     rules = NFT.replace("inet", "bridge").replace("tcp", 'iifname "bond0" tcp')
     firewall = firewall_of(load({"n1/etc/nftables.conf": rules}))
