@@ -2,11 +2,14 @@
 
 import pytest
 from multicast_harness import check_change, rehearse
+from multicast_harness._internal.case.site_needs import SiteNeeds
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
 from multicast_harness._internal.changes.needs.predicted_health import translating_nodes
+from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.site.changes import HostCommands, SiteChange
 
 from support.sites.collected_sites import (
     INTERFACES,
@@ -114,3 +117,16 @@ def test_disabled_ipv6_affects_only_the_rehearsal_of_ipv6_addresses(tmp_path, ve
         edits[f"n{number}{INTERFACES}"] = with_ipv6(number) if version == 6 else with_ipv4
     doubts = rehearse(old, write_fix(tmp_path / "new", edits), lab=False).open_doubts
     assert any(doubt.code == "disabled-ipv6" for doubt in doubts) is is_doubted
+
+
+@pytest.mark.parametrize(
+    ("match", "blocked"), [("-p udp --dport 5405", ["ssh", "api"]), ("-s 10.0.0.0/8", [])]
+)
+def test_effect_of_a_fix_lists_the_management_traffic_that_stays_blocked(tmp_path, match, blocked):
+    rules = "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -s 10.0.0.0/8 -j DROP\nCOMMIT\n"
+    texts = dict.fromkeys(("iptables-save -c", "/etc/iptables/rules.v4"), rules)
+    site = load_site([str(write_site(tmp_path, [(1, 2), (3,)], {3: texts}))])
+    opening = HostCommands(device="n3", commands=(f"iptables -I INPUT {match} -j ACCEPT",))
+    effect = SiteNeeds(site).restored_needs(apply_change(SiteChange(edits=(opening,)), site))
+    assert "link0" in effect.needs
+    assert [need.name for need in effect.blocked] == blocked

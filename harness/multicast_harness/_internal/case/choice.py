@@ -264,6 +264,7 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         if not all(part.causes for part in selection.parts):
             notes.append(_describe_restored(selection, ranking.needs))
         remaining += (describe_needs([need]) for need in broken)
+        notes += (f"even after this fix, {describe_needs([need])}" for need in selection.effect.blocked)
     if selection.effect.impairs_need:
         notes.append(_IMPAIRS_NEED)
     meets_needs = not selection.effect.impairs_need and all(need.is_guess for need in broken)

@@ -37,11 +37,13 @@ _Item = tuple[str, Pair | None]
 class NeedEffect:
     """The effect of a change. ``restored`` is empty if the change impairs a need or cannot be evaluated.
 
-    ``unmet`` holds the diagnosed needs that are still not healthy afterwards.
+    ``unmet`` holds the diagnosed needs that are still not healthy afterwards. ``blocked`` holds the
+    management needs that a firewall rule still breaks.
     """
 
     restored: frozenset[_Item] = frozenset()
     unmet: tuple[NeedResult, ...] = ()
+    blocked: tuple[NeedResult, ...] = ()
     impairs_need: bool = False
     detaches_access_list: bool = False
 
@@ -110,6 +112,7 @@ class SiteNeeds:
         return NeedEffect(
             restored=frozenset(restored),
             unmet=tuple(self._unmet(after).values()),
+            blocked=tuple(filter(_is_blocked_management, after.values())),
             detaches_access_list=_count_access_lists(state) < _count_access_lists(self.state),
         )
 
@@ -135,6 +138,10 @@ class SiteNeeds:
         listing = listing_of(host.name, self._listed or (), self.site)
         unplugged = {card.name for card in self._unplugged if card.host == host.name}
         return replace(host, down=host.down | unplugged | unusable_interfaces(host, listing, self.state))
+
+
+def _is_blocked_management(need: NeedResult) -> bool:
+    return need.name in _NOT_DIAGNOSED and need.health is Health.BROKEN and need.place is not None
 
 
 def _impairs_addresses(start: Assessment, end: Assessment) -> bool:
