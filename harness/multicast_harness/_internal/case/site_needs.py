@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from ..changes.needs.assessment import Assessment, NeedResult, Pair
 from ..changes.needs.catalogue import QUORUM, SSH
 from ..changes.needs.delivery import Health
+from ..changes.needs.end_state.disabled_ipv6 import disabled_ipv6_limits
 from ..changes.needs.end_state.results import end_state_needs
 from ..changes.needs.evidence import drifted_hosts, listing_of
 from ..changes.needs.running_state import unusable_interfaces
@@ -36,11 +37,13 @@ _Item = tuple[str, Pair | None]
 class NeedEffect:
     """The effect of a change. ``restored`` is empty if the change impairs a need or cannot be evaluated.
 
-    ``unmet`` holds the diagnosed needs that are still not healthy afterwards.
+    ``unmet`` holds the diagnosed needs that are still not healthy afterwards. ``blocked`` holds the
+    management needs that a firewall rule still breaks.
     """
 
     restored: frozenset[_Item] = frozenset()
     unmet: tuple[NeedResult, ...] = ()
+    blocked: tuple[NeedResult, ...] = ()
     impairs_need: bool = False
     detaches_access_list: bool = False
 
@@ -93,6 +96,8 @@ class SiteNeeds:
         end = self._assess(state)
         if _impairs_addresses(self._start, end):
             return NeedEffect(impairs_need=True)
+        if any(disabled_ipv6_limits(self._start, end)):
+            return NeedEffect()
         after = end.needs
         restored: set[_Item] = set()
         for name, need in after.items():
@@ -107,6 +112,7 @@ class SiteNeeds:
         return NeedEffect(
             restored=frozenset(restored),
             unmet=tuple(self._unmet(after).values()),
+            blocked=tuple(filter(_is_blocked_management, after.values())),
             detaches_access_list=_count_access_lists(state) < _count_access_lists(self.state),
         )
 
@@ -132,6 +138,10 @@ class SiteNeeds:
         listing = listing_of(host.name, self._listed or (), self.site)
         unplugged = {card.name for card in self._unplugged if card.host == host.name}
         return replace(host, down=host.down | unplugged | unusable_interfaces(host, listing, self.state))
+
+
+def _is_blocked_management(need: NeedResult) -> bool:
+    return need.name in _NOT_DIAGNOSED and need.health is Health.BROKEN and need.place is not None
 
 
 def _impairs_addresses(start: Assessment, end: Assessment) -> bool:
