@@ -22,7 +22,7 @@ from multicast_harness._internal.rollouts.procedures.instructions.requirements i
     VotesRequirement,
 )
 from multicast_harness._internal.rollouts.procedures.instructions.steps import step_instructions
-from multicast_harness._internal.rollouts.rehearsal.check_results import failing_checks
+from multicast_harness._internal.rollouts.rehearsal.checks.results import failing_checks
 from multicast_harness._internal.rollouts.rehearsal.step_records import StepRecords
 
 from support.sites.generated_sites import Site

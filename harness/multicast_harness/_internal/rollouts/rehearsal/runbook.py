@@ -16,7 +16,7 @@ from ..procedures.instructions.shell import Preamble
 from ..procedures.instructions.steps import step_instructions, with_recovery
 from ..procedures.instructions.switches import save_commands
 from ..procedures.ordering.steps import StepTransition
-from .check_results import failing_checks
+from .checks.results import failing_checks
 from .known_limits import absence_assumptions, step_limits
 from .observation import StepResult
 from .rehearser import ProcedureTrial

@@ -1,6 +1,6 @@
 """The facts that the checks of a runbook demand, as values that a rehearsal can evaluate.
 
-Every check has a requirement, which applies to each device of its block. ``rehearsal.check_results`` has an
+Every check has a requirement, which applies to each device of its block. ``rehearsal.checks.results`` has an
 evaluator for each kind. ``summary`` is the check in one line, without its waits.
 """
 

@@ -15,8 +15,8 @@ from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.live_ports import PortStatus
-from ..procedures.instructions.model import Instructions
-from ..procedures.instructions.requirements import (
+from multicast_harness._internal.rollouts.procedures.instructions.model import Instructions
+from multicast_harness._internal.rollouts.procedures.instructions.requirements import (
     CardRequirement,
     DaemonRequirement,
     NeedRequirement,
@@ -28,9 +28,9 @@ from ..procedures.instructions.requirements import (
     SnoopingRequirement,
     VotesRequirement,
 )
-from ..procedures.ordering.assessments import assessment_of
-from ..procedures.ordering.transients import port_vlans
-from .observation import StepResult
+from multicast_harness._internal.rollouts.procedures.ordering.assessments import assessment_of
+from multicast_harness._internal.rollouts.procedures.ordering.transients import port_vlans
+from ..observation import StepResult
 from .read_backs import lost_settings
 
 

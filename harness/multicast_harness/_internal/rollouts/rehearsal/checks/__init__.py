@@ -1,0 +1,1 @@
+"""Evaluate the checks of a runbook in the rehearsed states."""
