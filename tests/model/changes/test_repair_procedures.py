@@ -104,7 +104,8 @@ def test_absent_node_does_not_explain_a_stalled_ring(tmp_path):
     assert pattern.holds[PROGRESS]
 
 
-def test_edit_of_a_file_is_verified_against_the_replayed_state(tmp_path):
+def test_edit_that_no_search_has_tested_is_proposed_but_not_verified(tmp_path):
     texts = {INTERFACES: interfaces_file(3, starts=False), **listings(3, DOWN)}
     fix = diagnose_case(write_site(tmp_path, N3_ALONE, {3: texts}), lab=False).report.fix
-    assert (fix.is_verified, fix.tested_in) == (True, "model")
+    assert fix.change.edits
+    assert not fix.is_verified

@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from ..assumptions import AssumptionKind
 from ..changes.needs.delivery import Health
 from ..changes.needs.running_state import with_daemons
 from ..diagnosis.cause_types import Cause, Level
@@ -17,7 +16,6 @@ from ..facts.hosts import Interface
 from ..health.observation import observe
 from ..ingest.live_commands import LIVE_NETWORK
 from ..ingest.load import Site
-from ..plan.build import build
 from ..site.changes import (
     START_COROSYNC,
     AddressRemoval,
@@ -28,15 +26,13 @@ from ..site.changes import (
     SwitchCommands,
 )
 from ..text import join_names
-from ..verdict import Claim, Context, decide
 from . import configured_faults, multicast_fixes, peer_fix
 from .change import with_tested_steps
-from .presentation.content import CaseFix, FixStep, ReproductionStatus
+from .presentation.content import CaseFix, FixStep
 from .proposals import ChosenFix, Proposal, describe_nodes, group_by_nodes
 from .ranking import Ranking, Selection
 from .reading import Reading
 from .recommendation import causes_to_fix
-from .regression import healthy_variant
 from .simulation import Simulation
 from .site_needs import SiteNeeds, describe_needs
 
@@ -80,10 +76,6 @@ def choose_fix(
         return None, []
     selection = _as_verified_proposal(selection, diagnosed, ranking)
     fix = _describe(selection, causes, ranking)
-    if _is_complete_but_untested(selection, fix) and _heals_model(selection, fix, simulation, ranking.site):
-        superseded = {_partial_note(part.fix) for part in selection.parts if part.fix.tested_in == "model"}
-        notes = tuple(note for note in fix.notes if note not in superseded)
-        fix = replace(fix, is_verified=True, tested_in="model", notes=notes)
     findings = list(_implied_faults(selection, fix, ranking))
     if ranking.needs is None or fix.change.is_manual:
         fix = _with_start_advice(fix, reading, causes)
@@ -104,33 +96,6 @@ def _as_verified_proposal(selection: Selection, diagnosed: Sequence[Proposal], r
             if len(own) == len(edits) and all(edit in edits for edit in own):
                 return verified
     return selection
-
-
-def _is_complete_but_untested(selection: Selection, fix: CaseFix) -> bool:
-    """Return whether a written fix restores all needs, and no simulation has run it or doubted a part."""
-    tested = [part.fix for part in selection.parts if part.moves or part.fix.tested_in == "replica"]
-    is_tested = fix.is_verified or not all(part.is_verified for part in tested)
-    restores_all = bool(selection.effect.diagnosed) and not selection.effect.unmet and not fix.remaining
-    return selection.is_usable and restores_all and not is_tested
-
-
-def _heals_model(selection: Selection, fix: CaseFix, simulation: Simulation, site: Site) -> bool:
-    """Return whether the model shows the observed symptom, and is certainly healthy with the edited files."""
-    replays = simulation.reproduction.status is not ReproductionStatus.REPRODUCED
-    failing = simulation.replayed if replays else simulation.forecast
-    if failing is None or not decide((), simulation.assumptions, Context(Claim.DIAGNOSIS)).is_passed:
-        return False
-    try:
-        fixed = healthy_variant(failing, ChosenFix(report=fix, parts=selection.parts), site, replays=replays)
-    except HarnessError:
-        return False
-    if fixed is None:
-        return False
-    # The edits may lead the traffic over a guessed link, which the symptom has not tested.
-    known = {entry.reason for entry in failing.plan.assumptions}
-    added = [entry for entry in build(fixed).assumptions if entry.reason not in known]
-    has_guess = any(entry.kind is AssumptionKind.GUESS for entry in added)
-    return not has_guess and decide((), added, Context(Claim.DIAGNOSIS)).is_passed
 
 
 def _search(

@@ -63,7 +63,7 @@ def regression_text(simulation: Simulation, report: CaseReport, fix: ChosenFix |
         failing = simulation.replayed
     if failing is None:
         raise NoScenarioError(f"the model does not reproduce the symptom. {simulation.reproduction.text}")
-    fixed = None if fix is None else healthy_variant(failing, fix, site, replays=replays)
+    fixed = None if fix is None else _healthy_variant(failing, fix, site, replays=replays)
     if fix is None or fixed is None:
         raise NoScenarioError(
             "no fix for the diagnosed cause was verified in the model; use mcast import to write the faulty "
@@ -88,7 +88,7 @@ def fixed_causes(fix: ChosenFix) -> str:
     return "; in addition, ".join(titles) if len(titles) > 1 else ""
 
 
-def healthy_variant(failing: Forecast, fix: ChosenFix, site: Site, *, replays: bool) -> LoadedVariant | None:
+def _healthy_variant(failing: Forecast, fix: ChosenFix, site: Site, *, replays: bool) -> LoadedVariant | None:
     """Return the network with a fix, or None unless it outlasts all snooping timers in the model."""
     from .fix_variant import fixed_variant  # noqa: PLC0415  loads the change check
 
