@@ -223,7 +223,9 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         if not is_listed and not _covers(selection, cause, ranking):
             remaining.append(f"{cause.title}; to fix it, {cause.kind.remedy}")
     if len(fixes) > 1:
-        notes += (_partial_note(fix) for fix in fixes if fix.is_verified)
+        notes += (
+            f"the {fix.tested_in} has verified only this part: {fix.text}" for fix in fixes if fix.is_verified
+        )
     broken = [need for need in selection.effect.unmet if need.health is Health.BROKEN]
     if ranking.needs is not None and selection.effect.diagnosed:
         if not all(part.causes for part in selection.parts):
@@ -244,10 +246,6 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         remaining=tuple(dict.fromkeys(remaining)),
     )
     return with_tested_steps(combined, selection.change)
-
-
-def _partial_note(part: CaseFix) -> str:
-    return f"the {part.tested_in} has verified only this part: {part.text}"
 
 
 def _clause(part: Proposal, ranking: Ranking) -> str:

@@ -306,6 +306,8 @@ def _filtered_packets(request: Packet, routed: Packet, reply: Packet) -> list[tu
 
 def _matching_rules(ruleset: Ruleset | None, packet: Packet, path: tuple[str, str]) -> FirewallTables:
     """Return the rules that may match a packet between two interfaces, with only their undecided matches."""
+    if not ruleset:
+        return {("ip", "filter"): {}}
     state = PacketState(Direction.IN, packet, ())
     for field, name in zip(_INTERFACES.values(), path, strict=True):
         state.values[field] = name
@@ -313,7 +315,7 @@ def _matching_rules(ruleset: Ruleset | None, packet: Packet, path: tuple[str, st
             state.uncertain |= {field}
     reduced: dict[str, Chain] = {}
     for hook in ("prerouting", "forward"):
-        for base, chains in ruleset.base_chains(packet.version, hook) if ruleset else ():
+        for base, chains in ruleset.base_chains(packet.version, hook):
             state.enter(base)
             for name, chain in chains.items():
                 if not chain.hook or chain.hook == hook:

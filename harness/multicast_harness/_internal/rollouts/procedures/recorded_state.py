@@ -88,8 +88,10 @@ def _recorded_states(site: Site, start: SiteState, end: SiteState) -> dict[str, 
 def _max_mtus(host: str, site: Site) -> dict[str, int]:
     """Return the limit of each listed interface. Only some listings of an archive show the limits."""
     evidence = read_evidence(site)
+    if not evidence:
+        return {}
     limits: dict[str, int] = {}
-    for interface in evidence.interfaces if evidence else ():
+    for interface in evidence.interfaces:
         if is_same_host(interface.where, host, site):
             for name in (interface.name, *interface.altnames):
                 limits[name] = interface.max_mtu or limits.get(name, 0)

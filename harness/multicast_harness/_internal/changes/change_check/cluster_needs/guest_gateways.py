@@ -43,7 +43,7 @@ def domain_addresses(state: SiteState, segments: Collection[Segment]) -> DomainA
     """Return the addresses of the enabled VLAN interfaces that some segments reach."""
     domain = state.switching.domain(segments)
     found = DomainAddresses()
-    usual = _node_gateways(state)
+    usual = node_gateways(state)
     for _, address, _ in state.switching.vlan_interfaces:
         if address.network.num_addresses > 2:
             usual.update((address.network[1], address.network[-2]))
@@ -70,7 +70,7 @@ def possible_gateways(state: SiteState, segments: Collection[Segment]) -> set[Ad
     gateways = set(domain_addresses(state, segments).gateways)
     if gateways:
         return gateways
-    domain, known = state.switching.domain(segments), _node_gateways(state)
+    domain, known = state.switching.domain(segments), node_gateways(state)
     for name, address, segment in state.switching.vlan_interfaces:
         if segment in domain and not any(gateway in address.network for gateway in known):
             routes = StaticRoutes(state.switches[name].configuration)
@@ -79,7 +79,8 @@ def possible_gateways(state: SiteState, segments: Collection[Segment]) -> set[Ad
     return gateways
 
 
-def _node_gateways(state: SiteState) -> set[Address]:
+def node_gateways(state: SiteState) -> set[Address]:
+    """Return the next hops of all routes of the nodes."""
     gateways: set[Address] = set()
     for host in configured_nodes(state):
         gateways.update(route.gateway for route in host.routes if route.gateway)

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.changes.needs.end_state.guest_vlans import GUEST_VLANS
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes, is_internal
-from multicast_harness._internal.changes.needs.state import SiteState, parse_address
+from multicast_harness._internal.changes.needs.state import parse_address
 from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.storage_files import read_storage_servers
@@ -14,6 +14,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
+from .guest_gateways import node_gateways
 
 
 def resource_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unverified]:
@@ -23,7 +24,7 @@ def resource_findings(needs: NeedsCheck, old: Site, new: Site) -> Iterator[Unver
     old_guests = {device.address.ip for device in read_guest_devices(old.inputs) if device.address}
     yield from _taken_by_nodes(needs, guests, servers)
 
-    infrastructure = servers | _gateways(needs.old)
+    infrastructure = servers | node_gateways(needs.old)
     for device in guests:
         if device.address and device.address.ip in infrastructure and device.address.ip not in old_guests:
             reason = f"guest {device.guest} gets {device.address.ip}, which a gateway or storage server has"
@@ -44,13 +45,6 @@ def _server_addresses(site: Site) -> set[Address]:
         site.host_addresses.get(server.host, server.host) for server in read_storage_servers(site.inputs)
     ]
     return set(filter(None, map(parse_address, hosts)))
-
-
-def _gateways(state: SiteState) -> set[Address]:
-    gateways: set[Address] = set()
-    for host in configured_nodes(state):
-        gateways.update(route.gateway for route in host.routes if route.gateway)
-    return gateways
 
 
 def _taken_by_nodes(
