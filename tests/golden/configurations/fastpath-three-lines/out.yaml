@@ -88,6 +88,4 @@ lines:
   - '50: interface vlan 44'
   - '52: ip address 10.44.0.9 255.255.255.0'
   not understood:
-  - '17: class-map match-all voice'
-  - '22: class voice'
   - '37: storm-control multicast level 5'
