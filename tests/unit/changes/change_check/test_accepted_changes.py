@@ -2,44 +2,10 @@
 
 import pytest
 
-from tests.unit.changes.change_check.small_site import BOND, NODES, catalyst, cluster, edited
+from tests.unit.changes.change_check.small_site import BOND, NODES, ROUTER, STORAGE, catalyst, cluster, edited
 
 pytestmark = pytest.mark.slow
-STORAGE = {"pve1/etc/pve/storage.cfg": "nfs: nas\n\texport /tank\n\tserver 10.0.40.5\n\toptions vers=4.2\n"}
 FLOW = ["tcp:10.0.40.5:2049"]
-ROUTER = """\
-# 2026-01-01 10:00:00 by RouterOS 7.16
-/interface bridge
-add name=bridge1 vlan-filtering=yes
-/interface vlan
-add interface=bridge1 name=vlan10 vlan-id=10
-add interface=bridge1 name=vlan40 vlan-id=40
-/interface list
-add name=LAN
-/interface list member
-add interface=vlan10 list=LAN
-/interface bridge port
-add bridge=bridge1 interface=ether1 pvid=10 comment="pve1 eno1"
-add bridge=bridge1 interface=ether2 pvid=10 comment="pve2 eno1"
-add bridge=bridge1 interface=ether3 pvid=10 comment="pve3 eno1"
-add bridge=bridge1 interface=ether4 pvid=40
-/interface bridge vlan
-add bridge=bridge1 tagged=bridge1 vlan-ids=10
-add bridge=bridge1 tagged=bridge1 vlan-ids=40
-/ip address
-add address=10.0.10.1/24 interface=vlan10
-add address=10.0.40.1/24 interface=vlan40
-/ip dhcp-client
-add interface=ether8
-/ip firewall address-list
-add address=10.0.10.8/29 list=nodes
-add address=10.0.10.8/30 list=few
-/ip firewall filter
-add action=accept chain=forward connection-state=established,related
-add action=accept chain=forward in-interface-list=LAN out-interface=ether8
-add action=accept chain=forward in-interface=vlan10 out-interface=vlan40
-add action=drop chain=forward
-"""
 
 
 @pytest.mark.parametrize("is_flow", [False, True])

@@ -2,12 +2,22 @@
 
 import pytest
 
-from tests.unit.changes.change_check.small_site import BOND, BRIDGE, NODES, catalyst, cluster, edited
+from tests.unit.changes.change_check.small_site import (
+    BOND,
+    BRIDGE,
+    CHRONY,
+    NODES,
+    RESOLVER,
+    RULES,
+    SITE,
+    SYSCTL,
+    catalyst,
+    chain,
+    cluster,
+    edited,
+)
 
 pytestmark = pytest.mark.slow
-SITE = cluster() | catalyst()
-RESOLVER, CHRONY = "pve1/etc/resolv.conf", "pve1/etc/chrony/chrony.conf"
-SYSCTL, RULES = "pve1/etc/sysctl.d/90-net.conf", "pve1/etc/nftables.conf"
 STORAGE, CEPH, GUEST = (
     "pve1/etc/pve/storage.cfg",
     "pve1/etc/pve/ceph.conf",
@@ -15,10 +25,6 @@ STORAGE, CEPH, GUEST = (
 )
 NFS = "nfs: nas\n\texport /tank\n\tserver {}\n"
 THIRD_NODE = "node {\nname: pve3\nnodeid: 3\nring0_addr: 10.0.10.13\n}\n"
-
-
-def chain(hook, rule):
-    return f"table inet filter {{\nchain {hook} {{\ntype filter hook {hook} priority 0;\n{rule}\n}}\n}}\n"
 
 
 def access_port(number, description, vlan):

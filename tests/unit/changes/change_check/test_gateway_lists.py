@@ -2,20 +2,11 @@
 
 import pytest
 
-from tests.unit.changes.change_check.small_site import NODES, cluster
+from tests.unit.changes.change_check.small_site import IOS, cluster, ports
 
 pytestmark = pytest.mark.slow
 
 
-def ports(template):
-    return "".join(template.format(number=number, text=f"pve{number} eno1") for number in NODES)
-
-
-IOS = (
-    "version 16.12\nhostname sw\nip routing\nvlan 10\n"
-    + ports("interface GigabitEthernet1/0/{number}\n description {text}\n switchport access vlan 10\n")
-    + "interface Vlan10\n ip address 10.0.10.1 255.255.255.0\n"
-)
 OS10 = (
     "! Version 10.5.2.3\nhostname sw\n"
     + ports('interface ethernet1/1/{number}\n description "{text}"\n switchport access vlan 10\n!\n')

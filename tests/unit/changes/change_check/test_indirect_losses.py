@@ -2,10 +2,19 @@
 
 import pytest
 
-from tests.unit.changes.change_check.small_site import catalyst, cluster, edited
-from tests.unit.changes.change_check.test_accepted_changes import ROUTER, STORAGE
-from tests.unit.changes.change_check.test_administration_changes import CHRONY, RESOLVER, RULES, SITE, chain
-from tests.unit.changes.change_check.test_gateway_lists import IOS
+from tests.unit.changes.change_check.small_site import (
+    CHRONY,
+    IOS,
+    RESOLVER,
+    ROUTER,
+    RULES,
+    SITE,
+    STORAGE,
+    catalyst,
+    chain,
+    cluster,
+    edited,
+)
 
 pytestmark = pytest.mark.slow
 GUEST, INTERFACES = "pve1/etc/pve/lxc/100.conf", "pve1/etc/network/interfaces"
