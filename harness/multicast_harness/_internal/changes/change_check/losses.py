@@ -14,7 +14,6 @@ from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from .blame import Culprit
 from .line_diff import Unverified
 
-OPEN_CLUSTER_PORTS = "open the cluster's ports for the other nodes"
 _VLANS = re.compile(r"vlan: ?(?P<list>.*)", re.IGNORECASE)
 
 
@@ -49,11 +48,6 @@ class ConnectivityLoss:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MlagMismatch(ConnectivityLoss):
     """A loss through different settings on two MLAG peers. The needs of a cluster do not show its effect."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ClosedClusterPort(ConnectivityLoss):
-    """The loss of a firewall's exception for corosync."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -177,8 +171,6 @@ def advised_selector(loss: ConnectivityLoss, intended: Sequence[IntendedLoss]) -
 def suggest_correction(losses: Sequence[ConnectivityLoss], intended: Sequence[IntendedLoss]) -> str:
     """Return the correction of a loss that is probably a mistake, or an empty string."""
     for loss in losses:
-        if isinstance(loss, ClosedClusterPort) and not is_intended(loss, intended):
-            return OPEN_CLUSTER_PORTS
         if isinstance(loss, LostTolerance) and not is_intended(loss, intended):
             return "add a quorum device, or set two_node"
         if not isinstance(loss, PrunedVlans) or is_intended(loss, intended):

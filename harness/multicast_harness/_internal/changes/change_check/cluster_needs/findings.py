@@ -91,7 +91,7 @@ def revise_with_needs(
         revised = list(revise_migration(revised, needs, sites))
         revised += _outdated_copies(needs, *sites)
         revised += lost_tolerance(needs)
-        revised[:0] = closed_cluster_ports(needs)  # The verdict names the first loss.
+        revised += closed_cluster_ports(needs)
         revised += needs.precautions()
         revised += reload_assumptions(needs.before, needs.after, needs.source)
         revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)

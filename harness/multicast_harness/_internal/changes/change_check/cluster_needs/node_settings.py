@@ -18,7 +18,6 @@ from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direc
 from multicast_harness._internal.site.host_settings.defaults import resolve_bond
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
-from ..losses import OPEN_CLUSTER_PORTS, ClosedClusterPort, ConnectivityLoss
 from ..needs_check import NeedsCheck
 
 _LOCALHOST = IPv4Address("127.0.0.1")
@@ -42,8 +41,8 @@ def node_faults(needs: NeedsCheck) -> Iterator[FaultyLine]:
             yield FaultyLine(file=host.configuration.ledger.source, reason=problem)
 
 
-def closed_cluster_ports(needs: NeedsCheck) -> Iterator[ConnectivityLoss | Unverified]:
-    """Yield a loss and a doubt for each firewall whose exception for corosync no longer applies.
+def closed_cluster_ports(needs: NeedsCheck) -> Iterator[Unverified]:
+    """Yield a doubt for each firewall whose exception for corosync no longer applies.
 
     Connection tracking keeps kronosnet working, but not the services that usually share its exception.
     """
@@ -57,12 +56,11 @@ def closed_cluster_ports(needs: NeedsCheck) -> Iterator[ConnectivityLoss | Unver
                 continue  # The port was open without an exception.
             closed.remove((node, port))
             reason = f"the firewall of {node} no longer opens UDP port {port} for {connection.sender}"
-            yield ClosedClusterPort(device=node, port="firewall", reason=reason)
             yield EndangeredNeed(
                 file=needs.source,
                 reason=f"{reason}, so services such as DLM may be closed too",
                 code=AssumptionCode.CONNECTION_TRACKING,
-                remedy=OPEN_CLUSTER_PORTS,
+                remedy="open the cluster's ports for the other nodes",
             )
 
 
