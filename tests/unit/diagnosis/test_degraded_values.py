@@ -214,7 +214,8 @@ def test_every_field_of_the_host_facts_is_read_outside_its_description():
                 unread.update(f"{kind.__name__}.{name}" for name in names)
     labels = {"GroupUnroutable.error", "GroupUnroutable.operation", "NothingHeard.lasted_s"}
     for_importer = {"Interface.is_ovs_bond", "Interface.port_options", "Interface.underlay"}
-    assert unread == labels | for_importer
+    for_rehearsal = {"Interface.max_mtu"}
+    assert unread == labels | for_importer | for_rehearsal
 
 
 def test_degraded_value_in_json_does_not_make_an_unused_interface_a_lead():
