@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
+from functools import cache, partial
 from ipaddress import ip_network
 
 from multicast_harness._internal.ingest.configs.base.classify import defined_names, referring_lines
@@ -90,24 +91,34 @@ def stricter_lists(
             yield stricter
 
 
-def outbound_drop(switch: SwitchChange, change: SettingChange) -> PossibleDrop | None:
-    """Return a finding for a line of the outbound list of one VLAN interface, which the needs evaluate.
+class OutboundLists:
+    """The outbound access lists of a switch's VLAN interfaces, which the needs evaluate."""
 
-    Return None for any other line, and if the list has an unsupported entry or another use.
-    """
-    setting, ledger = change.setting, switch.pair.new.ledger
-    owners = [each for each in switch.new.routed.values() if (each.subject,) == setting.subjects]
-    for number, vlan_filter in switch.new.vlan_filters.items():
-        if vlan_filter.routed != "out" or vlan_filter.is_partial or not owners:
-            continue
-        name = vlan_filter.name.lower()
-        is_binding = change.kind == "added" and setting.line.number == number
-        if not is_binding and name not in defined_names(setting.clause):
-            continue
-        if referring_lines(ledger, name) == [number]:
-            doubt = change.unverified(f"the access list of {owners[0].name} may drop more routed traffic")
-            return PossibleDrop(**asdict(doubt), host=switch.name, port=owners[0].name)
-    return None
+    def __init__(self, switch: SwitchChange) -> None:
+        self._switch = switch
+        self._interfaces = {each.subject: each.name for each in reversed(switch.new.routed.values())}
+        self._referring_lines = cache(partial(referring_lines, switch.pair.new.ledger))
+
+    def possible_drop(self, change: SettingChange) -> PossibleDrop | None:
+        """Return a finding for a line of the outbound list of one VLAN interface.
+
+        Return None for any other line, and if the list has an unsupported entry or another use.
+        """
+        setting = change.setting
+        if len(setting.subjects) != 1 or setting.subjects[0] not in self._interfaces:
+            return None
+        interface = self._interfaces[setting.subjects[0]]
+        for number, vlan_filter in self._switch.new.vlan_filters.items():
+            if vlan_filter.routed != "out" or vlan_filter.is_partial:
+                continue
+            name = vlan_filter.name.lower()
+            is_binding = change.kind == "added" and setting.line.number == number
+            if not is_binding and name not in defined_names(setting.clause):
+                continue
+            if self._referring_lines(name) == [number]:
+                doubt = change.unverified(f"the access list of {interface} may drop more routed traffic")
+                return PossibleDrop(**asdict(doubt), host=self._switch.name, port=interface)
+        return None
 
 
 def _compare_lists(

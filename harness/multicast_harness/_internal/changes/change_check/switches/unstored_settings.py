@@ -35,7 +35,7 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_lags import device_count, read_lag_count
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from ..line_diff import EndangeredNeed, SettingChange, Unverified
-from .access_lists import outbound_drop
+from .access_lists import OutboundLists
 from .change import SwitchChange
 from .idle_subjects import disabled_subjects, idle_subjects
 from .loss_findings import Finding
@@ -59,6 +59,7 @@ _SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
 """The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
 _MIRROR_PORT = re.compile(r"destination (?:interface )?[^\s,]+$")
 """Matches the destination of a mirror session if it is a single port."""
+_MAX_BLOCK_TOKENS = 16
 _PER_VLAN_FEATURES = ("snooping vlan", "inspection vlan", "arp-protect vlan")
 _NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
@@ -74,6 +75,7 @@ class UnstoredSettings:
         self._switch = switch
         self._routes = RouteChanges(switch, underlay)
         self._retired = RetiredNetworks(switch)
+        self._outbound = OutboundLists(switch)
         changes = [change for change in switch.pair.changes if not change.setting.is_stored]
         self._changes = without_kept_properties(changes)
 
@@ -87,7 +89,7 @@ class UnstoredSettings:
                 continue
             finding = self._finding(change, rule)
             if type(finding) is Unverified:
-                finding = outbound_drop(self._switch, change) or finding
+                finding = self._outbound.possible_drop(change) or finding
             yield finding
 
     def _finding(self, change: SettingChange, rule: Rule | None) -> Finding:
@@ -126,8 +128,17 @@ class UnstoredSettings:
         """Return whether a removed Junos statement, such as ``rstp;``, remains as the header of a block."""
         if change.kind != "removed" or not self._switch.old.platform.startswith("junos"):
             return False
-        prefix = f"{change.setting.clause} "
-        return any(str(clause).startswith(prefix) for clause, _ in statements(self._switch.pair.new))
+        return str(change.setting.clause) in self._new_blocks
+
+    @cached_property
+    def _new_blocks(self) -> set[str]:
+        """The paths of the blocks that contain the unstored Junos statements of NEW."""
+        paths = set()
+        for clause, _ in statements(self._switch.pair.new):
+            tokens = str(clause).split(" ")[:_MAX_BLOCK_TOKENS]
+            for length in range(1, len(tokens)):
+                paths.add(" ".join(tokens[:length]))
+        return paths
 
     def _moves_with_address(self, change: SettingChange) -> bool:
         """Return whether a removed statement of an interface follows all its addresses to another VLAN."""
