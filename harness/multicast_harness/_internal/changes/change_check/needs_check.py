@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -206,7 +207,7 @@ class NeedsCheck:
             nodes=self.old.setting.nodes,
             cause=cause,
             advice=advice,
-            disables_link=_disables_link(self.old, self.new),
+            disables_link=_disables_link(self.old, self.new) and not _changes_mtu(self.old, self.new),
             changes=tuple(map(self._with_certainty, self._changes)),
             fenced=self.after.membership.fenced,
             assumptions=(
@@ -373,7 +374,21 @@ def _disables_link(old: SiteState, new: SiteState) -> bool:
         for port in filter(switch.is_enabled, switch.ports):
             if (name, port) not in vacated and (after is None or not after.is_enabled(port)):
                 return True
-    return not old.switching.port_of.keys() <= new.switching.port_of.keys() | new.switching.dark.keys()
+    # The cards are counted, because a renamed or replaced card is meant to keep its link.
+    old_counts = Counter(card.host for card in old.switching.port_of)
+    new_counts = Counter(card.host for card in (*new.switching.port_of, *new.switching.dark))
+    return not old_counts <= new_counts
+
+
+def _changes_mtu(old: SiteState, new: SiteState) -> bool:
+    """Return whether an address gets another MTU, which can degrade a need without any lost link."""
+    for name in old.hosts.keys() & new.hosts.keys():
+        before, after = old.hosts[name], new.hosts[name]
+        for address in before.addresses:
+            kept = after.find(address.value.ip)
+            if kept is not None and after.tracer.mtu(kept.interface) != before.tracer.mtu(address.interface):
+                return True
+    return False
 
 
 def _need_changes(before: Assessment, after: Assessment) -> list[NeedChange]:

@@ -438,9 +438,18 @@ class DeliberateMoves:
             # An address with a gateway in its subnet also carries traffic to other networks.
             if address.value.ip not in link_addresses or _has_gateway(host, address):
                 return False
+            if self._has_smaller_mtu(host, address):
+                return False
         comparison = self._check.comparison
         has_outage = any(change.is_worse and change.latest.is_outage for change in comparison.changes)
         return comparison.keeps_quorum and not has_outage
+
+    def _has_smaller_mtu(self, host: Host, address: OwnAddress) -> bool:
+        """Return whether a host keeps an address of OLD, but with a smaller MTU."""
+        new_host = self._new.hosts.get(host.name)
+        if new_host is None or (kept := new_host.find(address.value.ip)) is None:
+            return False
+        return new_host.tracer.mtu(kept.interface) < host.tracer.mtu(address.interface)
 
     def _affected(self, loss: ConnectivityLoss) -> list[tuple[Host, OwnAddress]]:
         """Return the nodes' addresses that a loss concerns, or nothing if it may concern anything else."""
@@ -523,7 +532,7 @@ class DeliberateMoves:
         new_domain = self._new.switching.domain(new_segments)
         if old_segments == new_segments and kept.interface == address.interface:
             return False  # The loss has another cause than a move.
-        if new_host.tracer.mtu(kept.interface) < host.tracer.mtu(address.interface):
+        if self._has_smaller_mtu(host, address):
             return False
         # A port that stays in the old VLAN may lead to a server of this subnet.
         for edge in self._old_edges.reached_from(old_segments):
