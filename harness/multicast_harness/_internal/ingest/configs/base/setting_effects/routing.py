@@ -75,7 +75,7 @@ ROUTING = (
         r"routing-instances \S+ (?:vrf-(?:im|ex)port|protocols evpn ip-prefix-routes)",
         r"router (?:ospf\S*|bgp|rip|eigrp|isis|general)|ospf\S*|bgp|isis|rip|mpls|track|peer-filter",
         r"ip(?:v6)? (?:mfib|(?:prefix|(?:ext|large-)?community)-list|verify unicast|bgp-community)",
-        r"(?:ip(?:v6)? )?router-id",
+        r"(?:ip(?:v6)? )?router-id|router id",
         r"ip (?:forward|default-network|irdp|ttl|netdirbcast|virtual-reassembly|add-host-route-first)",
         r"ipv6 (?:forward|hop-limit)|(?:local-)?proxy-arp|ip arp proxy|default-gateway|ecmp-group|nqa",
         r"ip (?:distribute-list|passive-interface)|ip source \S+ icmp-errors",
