@@ -63,3 +63,14 @@ def test_link_between_switches_restarts_when_its_speed_changes(tmp_path):
 
     assert runbook.trial.is_rehearsed
     assert runbook.steps[0].result.stalls
+
+
+def test_ports_block_for_the_forward_delay_of_the_root(tmp_path):
+    timers = "spanning-tree vlan 20 forward-time 4\nspanning-tree vlan 20 max-age 6"
+    uplink = "interface GigabitEthernet1/0/24\n switchport mode trunk\n"
+    old, new = (catalyst(timers, port) + uplink for port in ("", " flowcontrol receive off\n"))
+
+    periods = rehearse_switch(tmp_path, old, new).steps[0].result.inquorate["n1"]
+
+    # With the switch's own delay, the ports would block for 8 s of virtual time.
+    assert max(until_s - from_s for from_s, until_s in periods) > 20

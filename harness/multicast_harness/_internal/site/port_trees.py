@@ -76,6 +76,13 @@ class PortTree:
         """Whether the port blocks after link-up."""
         return self.runs and not self.is_edge
 
+    @property
+    def may_block_longer(self) -> bool:
+        """Whether only an unconfirmed default keeps the port from blocking for twice the forward delay."""
+        if not self.runs:
+            return "runs" in self.assumed
+        return self.auto_edge and "auto_edge" in self.assumed
+
 
 def switch_protocol(device: Device) -> TreeProtocol:
     """Return the protocol that a switch uses wherever it runs a spanning tree."""

@@ -102,3 +102,9 @@ def test_uplink_of_a_linux_bridge_with_stp_blocks(drafted):
     assert bridge["stp"]["forward_delay"] == "4s"
     assert bridge["ports"]["eno1"]["portfast"] == "off"
     assert any(entry["code"] == "host-setting" for entry in scenario["assumptions"])
+
+
+def test_short_forward_delay_is_assumed_if_a_trunk_may_lead_to_the_root():
+    uplink = "interface GigabitEthernet1/0/24\n switchport mode trunk\n"
+    found = settings(rack(more="spanning-tree vlan 44 forward-time 10\n") + uplink)
+    assert found["stp"]["lines"]["forward_delay"] == "rack.cfg (assumed)"

@@ -242,3 +242,27 @@ def test_jumbo_cluster_on_an_older_catalyst_gets_no_fix(tmp_path, capsys, files)
     case = json.loads(capsys.readouterr().out)
     assert not case["fix"]
     assert any(entry.get("code") == "mtu" for entry in case["assumptions"]) is not bool(files)
+
+
+def aruba(speeds, port):
+    text = "!Version ArubaOS-CX FL.10.10.1000\nhostname ash\nvlan 1,20\n"
+    for number, speed in enumerate(speeds, 1):
+        text += f"interface 1/1/{number}\n no shutdown\n description n{number} eno1\n no routing\n"
+        text += f" vlan access 20\n speed {speed}\n{port}"
+    return text
+
+
+@pytest.mark.parametrize(
+    ("speeds", "port", "are_decisive"),
+    [
+        (["1000-full"] * 3, "", [True]),
+        (["1000-full", "auto", "auto"], "", [False]),
+        (["1000-full"] * 3, " spanning-tree port-type admin-edge\n", []),
+    ],
+    ids=["all nodes", "one node", "edge ports"],
+)
+def test_unconfirmed_spanning_tree_default_is_an_assumption(predict, speeds, port, are_decisive):
+    result = predict(aruba(["auto"] * 3, port), aruba(speeds, port), step=WHOLE_SWITCH)
+
+    listed = [entry for entry in result.assumptions if entry.code is AssumptionCode.SWITCH_PORT]
+    assert [bool(entry.parameter("reversed_by")) for entry in listed] == are_decisive

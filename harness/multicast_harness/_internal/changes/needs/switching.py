@@ -17,8 +17,8 @@ from typing import NamedTuple
 import networkx as nx
 
 from multicast_harness._internal.ingest.draft.hosts.uplinks import ipv4_addresses
+from multicast_harness._internal.ingest.draft.port_usage import trunks_to_unknown_devices
 from multicast_harness._internal.ingest.site_network.hosts import Bundling, Exit, Host, Uplink
-from multicast_harness._internal.ingest.site_network.queriers import trunks_to_unknown_devices
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import (
     HOST_LACP,

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from multicast_harness._internal.site.descriptions import SPARE
 from multicast_harness._internal.site.devices import Device, Port
+from multicast_harness._internal.site.port_index import PortIndex
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, carries
 
 KNOWN_MODES = frozenset({"default", "access", "trunk", "member", "routed", "monitor"})
@@ -64,3 +67,16 @@ class Interface:
 def interfaces(device: Device) -> dict[str, Interface]:
     """Return the ports and LAGs of a switch by name."""
     return {name: Interface(device, port) for name, port in (*device.ports.items(), *device.lags.items())}
+
+
+def trunks_to_unknown_devices(
+    index: PortIndex, known: Iterable[tuple[str, str]]
+) -> Iterator[tuple[str, str]]:
+    """Yield the switch and the name of each trunk in use that is not among the ``known`` ports and LAGs."""
+    connected = {(switch, index.group(switch, port).name) for switch, port in known}
+    for switch, device in index.devices.items():
+        for name, interface in interfaces(device).items():
+            is_unknown = (switch, name) not in connected and not SPARE.match(interface.port.description)
+            is_trunk = interface.is_trunk and interface.is_up and not interface.port.lag
+            if is_unknown and is_trunk:
+                yield switch, name

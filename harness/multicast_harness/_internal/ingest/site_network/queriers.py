@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from multicast_harness._internal.site.descriptions import SPARE
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
-from ..draft.port_usage import Interface, interfaces
+from ..draft.port_usage import Interface, trunks_to_unknown_devices
 from ..draft.switches.settings import vlan_settings
 from ..draft.vlan_selection import configured_vlans
 from .switches import Switch
@@ -27,19 +26,6 @@ def trunks_to_possible_queriers(
         interface = Interface(index.devices[switch], index.parsed(switch, name))
         if any(map(interface.forwards, vlans)):
             yield switch, name
-
-
-def trunks_to_unknown_devices(
-    index: PortIndex, known: Iterable[tuple[str, str]]
-) -> Iterator[tuple[str, str]]:
-    """Yield the switch and the name of each trunk in use that is not among the ``known`` ports and LAGs."""
-    connected = {(switch, index.group(switch, port).name) for switch, port in known}
-    for switch, device in index.devices.items():
-        for name, interface in interfaces(device).items():
-            is_unknown = (switch, name) not in connected and not SPARE.match(interface.port.description)
-            is_trunk = interface.is_trunk and interface.is_up and not interface.port.lag
-            if is_unknown and is_trunk:
-                yield switch, name
 
 
 def queried_vlans(

@@ -20,6 +20,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.site.port_trees import port_tree
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.switch_effects import End, ends_of, switch_outages
 from ..procedures.ordering.transients import LINK_RESTART_S, spare_time_s
@@ -79,6 +80,7 @@ def length_assumptions(slots: Sequence[Slot]) -> Iterator[Assumption]:
         yield root_timers_assumption(blocking, SOURCE, regains_carrier=True)
     spare_by_row: dict[tuple[str, Effect], float] = {}
     for slot in slots:
+        yield from _unconfirmed_trees(slot)
         before, after = slot.transition.before, slot.transition.after
         for name, row in switch_outages(before, after).rows:
             switch = after.switches[name]
@@ -111,6 +113,32 @@ def token_doubts(site: Site, slots: Sequence[Slot]) -> Iterator[Unverified]:
         if 0 < _spare_s(slot) <= usual.token_s + usual.consensus_s - shorter.token_s - shorter.consensus_s:
             reason = f'a node may lose quorum during "{slot.transition.step.text}"'
             yield for_old_release(Unverified(file="", reason=reason, needs_input=True))
+
+
+def _unconfirmed_trees(slot: Slot) -> Iterator[Assumption]:
+    """Yield an assumption for each restarting port that avoids its forward delay by an unconfirmed default.
+
+    It withholds the pass if the whole cluster would lose quorum without that default.
+    """
+    for phase in slot.phases:
+        state = phase.state
+        for card in sorted(state.outage.cards):
+            cable = state.cables[card]
+            switch = state.switches.get(cable.switch)
+            if switch is None or not cable.port:
+                continue
+            tree = port_tree(switch.device, switch.group(cable.port), state.setting.vlans)
+            if not tree.may_block_longer:
+                continue
+            behaviour = "detect edge ports" if tree.runs else "run no spanning tree"
+            assumption = AssumptionCode.SWITCH_PORT.assumption(
+                file=switch.configuration.ledger.source,
+                reason=f"{switch.name} is assumed to {behaviour} by default, so its links return quickly",
+            )
+            would_expire = _spare_s(slot) < 2 * tree.forward_delay_s
+            if would_expire and not Assessment(state).membership.quorate:
+                assumption = assumption.with_parameters(reversed_by="forward-delay")
+            yield assumption
 
 
 def _has_assumed_delay(slot: Slot) -> bool:

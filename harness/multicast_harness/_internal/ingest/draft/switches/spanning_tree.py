@@ -7,6 +7,7 @@ whole scenario, but is cited under ``lines`` in place of a configuration line.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 
 from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, host_port_delay_s
@@ -22,6 +23,7 @@ from multicast_harness._internal.site.port_trees import (
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from multicast_harness._internal.site.tree_settings import ASSUMED
 from ..model import DraftLink, ScenarioValue, forms_loop
+from ..port_usage import trunks_to_unknown_devices
 from .connected import ConnectedSwitches
 
 LOOP_REASON = (
@@ -58,12 +60,16 @@ def blocking_time_s(tree: PortTree) -> float:
 class TreeTranscriber:
     """Adds the spanning tree settings to the switches of a draft.
 
-    ``vlans`` lists the VLANs of the draft. The keys of a switch do not depend on the devices at the far ends
-    of its ports, so that importing it again without them gives the same keys.
+    ``vlans`` lists the VLANs of the draft. By default, the keys of a switch do not depend on the devices at
+    the far ends of its ports, so that importing it again without them gives the same keys. With
+    ``adopts_root_delay``, each switch gets the longest forward delay that its root bridge may have.
     """
 
-    def __init__(self, site: ConnectedSwitches, vlans: Collection[int]) -> None:
+    def __init__(
+        self, site: ConnectedSwitches, vlans: Collection[int], *, adopts_root_delay: bool = False
+    ) -> None:
         self._site = site
+        self._adopts_root_delay = adopts_root_delay
         self._vlans = frozenset(vlans) or frozenset({DEFAULT_VLAN})
 
     def entry(
@@ -124,18 +130,31 @@ class TreeTranscriber:
         trees = (self._tree(*end) for link in self._site.links for end in link.ends)
         return longest_forward_delay_s(trees)
 
+    def _root_delay_s(self, own_delay_s: float) -> float:
+        """Return the longest forward delay that may apply to a switch. An unknown root has the default."""
+        delay_s = max(own_delay_s, self._longest_forward_delay_s)
+        if delay_s >= FORWARD_DELAY_S:
+            return delay_s
+        known: list[tuple[str, str]] = []
+        for switch, ports in self._site.connected.items():
+            known += [(switch, port) for port in ports if port]
+        return FORWARD_DELAY_S if any(trunks_to_unknown_devices(self._site.index, known)) else delay_s
+
     def _switch_keys(self, switch: str, trees: Sequence[PortTree], *, blocks_by_default: bool) -> _Entry:
         """Return the keys of ``stp``. A scenario has one set of timers, so the slowest port decides."""
         source = self._site.configurations[switch].ledger.source
         slowest = max(trees, key=_slowness)
+        assumed = set(slowest.assumed)
+        root_delay_s = self._root_delay_s(slowest.forward_delay_s)
+        if root_delay_s > slowest.forward_delay_s:
+            assumed.add("forward_delay_s")  # the root bridge, which is unknown, sets the timers
+            if self._adopts_root_delay:
+                slowest = replace(slowest, forward_delay_s=root_delay_s)
         keys = tree_keys(slowest) | ({"portfast": False} if blocks_by_default else {})
         lines: _Entry = {}
         for name, key in _KEYS.items():
             if name in slowest.lines and name != "runs" and key in {"mode", *keys}:
                 lines[key] = f"{source}:{slowest.lines[name]}"
-        assumed = set(slowest.assumed)
-        if self._longest_forward_delay_s > slowest.forward_delay_s:
-            assumed.add("forward_delay_s")  # the root bridge, which is unknown, sets the timers
         if any(tree.auto_edge != slowest.auto_edge for tree in trees):
             assumed.add("auto_edge")
         lines |= {key: f"{source}{ASSUMED}" for name, key in _KEYS.items() if name in assumed}

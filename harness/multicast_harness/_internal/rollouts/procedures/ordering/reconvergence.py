@@ -26,7 +26,7 @@ from multicast_harness._internal.ingest.configs.switches.spanning_tree.election 
     ElectionSetting,
     election_settings,
 )
-from multicast_harness._internal.ingest.site_network.queriers import trunks_to_unknown_devices
+from multicast_harness._internal.ingest.draft.port_usage import trunks_to_unknown_devices
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
