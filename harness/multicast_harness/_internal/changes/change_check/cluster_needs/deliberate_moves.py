@@ -23,7 +23,6 @@ from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import SettingChange, Unverified
@@ -31,10 +30,10 @@ from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck
 from ..pairing import new_cluster_copies
 from .bond_members import can_replace, has_replacement
+from .node_list import node_list_lines
 from .renumbering import Renumbering
 
 Finding = Unverified | Assumption | ConnectivityLoss
-_NODE_LIST_KEYS = ("ring", "name", "nodeid", "{")
 _ELSEWHERE = IPv4Address("192.0.2.1")
 _MOVED = "; this is assumed to be intended, because the cluster keeps all its needs"
 _RENUMBERED = "; guests and devices outside the input are assumed to use the new addresses too"
@@ -201,37 +200,7 @@ class DeliberateMoves:
 
     @cached_property
     def _node_list_lines(self) -> set[tuple[str, int]]:
-        """The changed lines that add or remove a node or a link, or that set an address."""
-        old, new = self._old.config, self._new.config
-        if _renumbers_node(old, new):
-            return set()  # The needs do not show the effect of another node ID.
-        old_links = {str(link.number) for link in old.knet.links}
-        new_links = {str(link.number) for link in new.knet.links}
-        added_or_removed_links = old_links ^ new_links
-        # If every node has one vote, a changed quorum_votes line only comes or goes with its node.
-        votes = {node.votes for node in (*old.nodes, *new.nodes)}
-        has_single_votes = votes == {1}
-
-        lines = set()
-        for change in self._cluster_lines:
-            clause = change.setting.clause
-            section, key = clause_key(clause)
-            if section == "totem.interface":
-                # The context of a line in an interface section contains the number of its link.
-                is_covered = any(number in clause.context for number in added_or_removed_links)
-            elif section == "nodelist.node" and key == "quorum_votes":
-                is_covered = has_single_votes
-            elif section == "nodelist.node":
-                is_covered = key.startswith(_NODE_LIST_KEYS)
-            elif (section, key) == ("quorum", "two_node"):
-                is_covered = len(old.nodes) != len(new.nodes) and new.two_node == (len(new.nodes) == 2)
-            elif (section, key) == ("totem", "transport"):
-                is_covered = self._check.replaces_link_simulations and new.transport is Transport.KNET
-            else:
-                is_covered = False
-            if is_covered:
-                lines.add((change.setting.file, change.setting.line.number))
-        return lines
+        return node_list_lines(self._check, self._cluster_lines)
 
     @cached_property
     def _new_files(self) -> set[str]:
@@ -566,12 +535,6 @@ def _is_idle(host: Host, card: str) -> bool:
         if interface.parent == card or (name == card and interface.addresses):
             return False
     return True
-
-
-def _renumbers_node(old: ClusterConfig, new: ClusterConfig) -> bool:
-    old_ids = {node.name: node.node_id for node in old.nodes}
-    new_ids = {node.name: node.node_id for node in new.nodes}
-    return any(old_ids[name] != new_ids[name] for name in old_ids.keys() & new_ids.keys())
 
 
 def _outgoing_packets(source: IPv4Address) -> Iterator[Packet]:

@@ -36,6 +36,7 @@ from multicast_harness._internal.ingest.configs.switches.junos_lags import devic
 from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from ..line_diff import EndangeredNeed, SettingChange, Unverified
 from .access_lists import OutboundLists
+from .bpdu_guards import BpduGuards
 from .change import SwitchChange
 from .idle_subjects import disabled_subjects, idle_subjects
 from .loss_findings import Finding
@@ -46,7 +47,7 @@ from .routeros_filters import is_filter_rule
 from .routeros_items import is_firewall_rule, list_name, list_users, without_kept_properties
 from .routeros_scripts import RouterOsScripts
 from .routes import destination_of
-from .spanning_tree import WHOLE_SWITCH, ports_of, scopes, statements
+from .spanning_tree import WHOLE_SWITCH, ports_of, statements
 
 _HARMFUL_IF_CHANGED = frozenset({Effect.INTERRUPTS, Effect.ROUTES})
 _HARMFUL_IF_ADDED = _HARMFUL_IF_CHANGED | {Effect.RESTRICTS, Effect.LIMITS, Effect.FILTERS_BPDUS}
@@ -75,6 +76,7 @@ class UnstoredSettings:
         self._switch = switch
         self._routes = RouteChanges(switch, underlay)
         self._retired = RetiredNetworks(switch)
+        self._guards = BpduGuards(switch)
         self._outbound = OutboundLists(switch)
         changes = [change for change in switch.pair.changes if not change.setting.is_stored]
         self._changes = without_kept_properties(changes)
@@ -264,7 +266,7 @@ class UnstoredSettings:
         if keyword != "trust" or _is_turned_on(change):
             return False
         is_enabled = bool(_vlans_of(self._switch.pair.new, f"{feature} vlan"))
-        return is_enabled and any(map(self._may_lead_to_switch, change.setting.subjects))
+        return is_enabled and any(map(self._guards.may_lead_to_switch, change.setting.subjects))
 
     def _is_irrelevant(self, change: SettingChange, rule: Rule | None) -> bool:
         """Return whether a statement cannot affect the traffic that the switch forwards today."""
@@ -371,7 +373,7 @@ class UnstoredSettings:
 
     def _is_harmful_addition(self, change: SettingChange, rule: Rule) -> bool:
         if rule.effect in _FOR_HOST_PORTS:
-            return self._may_block_switch(change, rule.effect)
+            return self._guards.may_block_switch(change, rule.effect)
         return rule.effect in _HARMFUL_IF_ADDED or self._is_harmful_list_entry(change, rule)
 
     def _is_harmful_removal(self, change: SettingChange, rule: Rule) -> bool:
@@ -452,47 +454,6 @@ class UnstoredSettings:
         """Return whether other statements of a feature remain on the same ports."""
         subjects = change.setting.subjects or (WHOLE_SWITCH,)
         return any((rule, subject) in self._new_statements for subject in subjects)
-
-    def _may_block_switch(self, change: SettingChange, effect: Effect) -> bool:
-        """Return whether a setting that suits only hosts may now apply to a port that leads to a switch."""
-        setting = change.setting
-        ports = ports_of(self._switch.pair.new.device, setting.clause, setting.subjects)
-        if effect is Effect.MARKS_EDGE:
-            # An edge port is a risk only if a global filter or guard applies to all edge ports.
-            if WHOLE_SWITCH in self._scopes[Effect.FILTERS_BPDUS]:
-                return True
-            if WHOLE_SWITCH not in self._scopes[Effect.BLOCKS_BPDUS]:
-                return False
-        elif not ports:
-            ports = self._ports_under_global_guard(setting.clause.text)
-        return any(self._may_lead_to_switch(port) for port in ports)
-
-    def _ports_under_global_guard(self, statement: str) -> set[str]:
-        """Return the ports to which a guard may apply if its statement names no known port."""
-        # A digit suggests a port list that was not parsed, unless it is part of the keyword "layer2".
-        may_list_ports = any(character.isdigit() for character in statement.replace("layer2", ""))
-        if may_list_ports:
-            return set(self._switch.old_ports)
-        return self._scopes[Effect.MARKS_EDGE]
-
-    def _may_lead_to_switch(self, name: str) -> bool:
-        """Return whether a port is a known link between switches, or a trunk to an unknown device."""
-        switch = self._switch
-        if name not in switch.new_ports or not switch.usage(name).may_have_host:
-            return False
-        port = switch.new_ports[name]
-        group_name = port.lag or name
-        end = (switch.name, group_name)
-        if end in switch.inventory.link_ports:
-            return True
-        is_trunk = switch.new_lag_or_port(port).mode == "trunk"
-        return is_trunk and end not in switch.inventory.node_ports | switch.inventory.card_ports
-
-    @cached_property
-    def _scopes(self) -> dict[Effect, set[str]]:
-        """The edge ports and the ports with a BPDU guard or filter after the change, by effect."""
-        effects = (Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.FILTERS_BPDUS)
-        return {effect: scopes(self._switch.pair.new, effect) for effect in effects}
 
     @cached_property
     def _scripts(self) -> tuple[RouterOsScripts, RouterOsScripts]:
