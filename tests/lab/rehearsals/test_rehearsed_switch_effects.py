@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 from multicast_harness import rehearse
+from multicast_harness._internal.ingest.draft.switches.spanning_tree import TreeTranscriber
 
 from support.sites import switch_effect_sites as sites
 from support.sites.generated_sites import Site
@@ -74,3 +75,13 @@ def test_ports_block_for_the_forward_delay_of_the_root(tmp_path):
 
     # With the switch's own delay, the ports would block for 8 s of virtual time.
     assert max(until_s - from_s for from_s, until_s in periods) > 20
+
+
+def test_lab_without_the_predicted_interruption_does_not_overrule_the_model(tmp_path, monkeypatch):
+    monkeypatch.setattr(TreeTranscriber, "_with_tree", lambda _self, _switch, entry: entry)
+
+    runbook = rehearse_switch(tmp_path, catalyst(port=""), catalyst(port=" flowcontrol receive off\n"))
+
+    assert runbook.trial.is_rehearsed
+    assert not runbook.steps[0].result.inquorate
+    assert not runbook.trial.is_safe

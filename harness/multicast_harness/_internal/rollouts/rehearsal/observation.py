@@ -59,6 +59,8 @@ class StepResult:
     harm: str = ""
     cause: str = ""
     """The reason for the harm or the deadline, as far as the model knows it."""
+    outage_s: float = 0.0
+    """The length of the interruption for which the model predicts a temporary loss of quorum."""
     remarks: tuple[str, ...] = ()
     stall_s: float | None = None
     resolution_s: float = 0.0
@@ -102,7 +104,9 @@ def _predict_step(slot: Slot, before: Assessment, after: Assessment, outsiders: 
         slot=slot, needs=after.needs, during=tuple(dict.fromkeys(interrupted)), remarks=transition.remarks
     )
     if harm is not None:
-        return replace(result, harm=str(harm), cause=harm.cause, fenced=after.membership.fenced)
+        return replace(
+            result, harm=str(harm), cause=harm.cause, outage_s=harm.outage_s, fenced=after.membership.fenced
+        )
     if slot.is_cut_short:
         # The state may be safe only because the next step follows before the multicast timers expire.
         lasting = Assessment(replace(transition.after, lasts_s=None))
@@ -270,6 +274,8 @@ class Observer:
             return replace(result, needs={**result.needs, QUORUM: predicted.needs[QUORUM]})
         if self._is_invisible_in_lab(predicted) or _prediction_stands(predicted):
             return result
+        if (result.stall_s or 0.0) + result.resolution_s < predicted.outage_s:
+            return result  # The run lacks the predicted interruption, so it cannot show that it is harmless.
         return replace(result, harm="")
 
     def _is_invisible_in_lab(self, predicted: StepResult) -> bool:

@@ -21,6 +21,8 @@ class Harm(NamedTuple):
 
     effect: str
     cause: str = ""
+    outage_s: float = 0.0
+    """The length of the interruption that causes a temporary loss of quorum, or 0 for any other harm."""
 
     def __str__(self) -> str:
         return f"{self.effect} ({self.cause})" if self.cause else self.effect
@@ -144,7 +146,8 @@ def _transient_harm(transition: StepTransition, before: Membership, excused: fro
             continue
         membership = Assessment(replace(phase.state, running=steady)).membership
         if _is_harmed(before, membership, excused):
-            return Harm(effect=f"{membership.problem} for a while", cause=phase.cause)
+            outage_s = phase.until_s - phase.since_s
+            return Harm(effect=f"{membership.problem} for a while", cause=phase.cause, outage_s=outage_s)
     return None
 
 
