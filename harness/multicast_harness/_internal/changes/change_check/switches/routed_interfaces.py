@@ -14,7 +14,7 @@ from itertools import product
 from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
-from multicast_harness._internal.site.port_index import switched_vlan
+from multicast_harness._internal.site.port_index import switched_vlan, untagged_vlan
 from ..inventory import monitors_mlag_peer
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..losses import ConnectivityLoss
@@ -129,6 +129,11 @@ def _is_on_same_link(switch: SwitchChange, before: RoutedInterface, after: Route
     # A subinterface is on its parent, and a routed port is its own link.
     old_link = before.parent or before.name
     link = after.parent or after.name
+    bridged = switch.new_ports.get(old_link)
+    if before.vlan is None and bridged is not None and bridged.bridge == link:
+        # The port joins a bridge, which takes over its address.
+        is_untagged = untagged_vlan(bridged) == switched_vlan(switch.new, after)
+        return is_untagged and is_enabled(switch.new_ports, old_link)
     if link != old_link or before.vlan != after.vlan:
         return False
     old_port, new_port = switch.old_ports.get(link), switch.new_ports.get(link)

@@ -335,6 +335,9 @@ def _routed(device: Device, found: Tables) -> None:
     for menu in ("ip address", "ip dhcp-client", "ipv6 address"):
         for row in (row for row in found.of(menu) if row.names("interface")):
             name, lines = row.get("interface"), dict.fromkeys(("port", "address"), row.line("address").number)
+            port = device.ports.get(name) or device.lags.get(name)
+            if menu == "ip address" and port is not None and port.bridge:
+                name = port.bridge  # RouterOS binds the address to the bridge, its "actual-interface".
             interface = interfaces.setdefault(name, RoutedInterface(name=name, lines=lines))
             if menu == "ipv6 address":
                 interface.has_ipv6 = True
