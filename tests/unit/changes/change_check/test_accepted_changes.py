@@ -2,7 +2,16 @@
 
 import pytest
 
-from tests.unit.changes.change_check.small_site import BOND, NODES, ROUTER, STORAGE, catalyst, cluster, edited
+from tests.unit.changes.change_check.small_site import (
+    BOND,
+    IOS,
+    NODES,
+    ROUTER,
+    STORAGE,
+    catalyst,
+    cluster,
+    edited,
+)
 
 pytestmark = pytest.mark.slow
 FLOW = ["tcp:10.0.40.5:2049"]
@@ -227,3 +236,19 @@ def test_new_guest_needs_uplink_unless_it_has_another_network(check_hosts, secon
     guest = {"pve1/etc/pve/lxc/100.conf": f"net0: name=eth0,bridge=vmbr0,tag=20\n{second}"}
 
     assert check_hosts(old, old | guest).status == status
+
+
+@pytest.mark.parametrize(("subnet", "status"), [("10.0.10.0", "passed"), ("10.0.11.0", "failed")])
+def test_entry_for_established_connections_opens_no_connection(check_hosts, subnet, status):
+    entries = f" permit tcp any any established\n permit ip {subnet} 0.0.0.255 any\n"
+    filtered = f"{IOS} ip access-group NODES in\nip access-list extended NODES\n{entries}"
+
+    report = check_hosts(cluster() | {"sw.cfg": IOS}, cluster() | {"sw.cfg": filtered}, accept=["new/sw.cfg"])
+
+    assert report.status == status
+
+
+def test_routeros_address_on_a_bridge_port_belongs_to_the_bridge(check_switches):
+    old = f"{ROUTER}/ip address\nadd address=10.0.1.2/24 interface=ether4\n"
+
+    assert check_switches(old, old.replace("24 interface=ether4", "24 interface=bridge1")).status == "passed"

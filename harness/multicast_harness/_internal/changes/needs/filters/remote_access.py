@@ -23,6 +23,8 @@ REMOTE_SERVER = IPv4Address("203.0.114.1")
 _REMOTE_SERVERS: dict[int, Address] = {4: REMOTE_SERVER, 6: IPv6Address("2001:db9::1")}
 OUTGOING_SERVICES = ((UDP, 53), (UDP, 123), (TCP, 443), (TCP, 2049), (TCP, 3260))
 """Some services that a node uses elsewhere: DNS, NTP, HTTPS, NFS and iSCSI."""
+_SERVICE_PORTS = (1, 32767)
+"""The ports below the ephemeral range. An entry for higher ports passes only the replies of a server."""
 
 
 def web_connection(client: str, version: int) -> Connection:
@@ -94,10 +96,16 @@ def _denies_all_servers(
     entries: Sequence[AclEntry], client: Address, subnet: IPv4Network, *, is_request: bool
 ) -> bool:
     """Return whether a list denies the TCP and UDP connections of a client to all other subnets."""
-    near, far, port = Field.SOURCE, Field.DESTINATION, Field.SOURCE_PORT
+    near, far = Field.SOURCE, Field.DESTINATION
+    near_port, far_port = Field.SOURCE_PORT, Field.DESTINATION_PORT
     if not is_request:
-        near, far, port = far, near, Field.DESTINATION_PORT
-    of_client = {near: (int(client), int(client)), port: (CLIENT_PORT, CLIENT_PORT)}
+        near, far = far, near
+        near_port, far_port = far_port, near_port
+    of_client = {
+        near: (int(client), int(client)),
+        near_port: (CLIENT_PORT, CLIENT_PORT),
+        far_port: _SERVICE_PORTS,
+    }
     for servers in ANY_ADDRESS.address_exclude(subnet):
         for protocol in (TCP, UDP):
             packets = {**of_client, far: address_range(servers), Field.PROTOCOL: (protocol, protocol)}
