@@ -31,6 +31,7 @@ from .cluster_needs.deliberate_moves import Finding
 from .cluster_needs.findings import revise_with_needs
 from .cluster_needs.known_paths import with_known_paths
 from .cluster_needs.old_token import fencing_doubts, may_have_old_token
+from .cluster_needs.replaced_cards import replaced_cards
 from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
@@ -535,6 +536,7 @@ class ChangeCheck:
             has_workload=has_workload,
             cluster=cluster,
             matched_bonds=self._matched_lags.bonds,
+            successors={} if self.needs is None else replaced_cards(self.needs.old, self.needs.new),
         )
         nodes = inventory.node_addresses if self._today.cluster else None
         hosts = self._pairing.host_versions()

@@ -29,9 +29,10 @@ from ..line_diff import SettingChange, Unverified
 from ..losses import ConnectivityLoss, MlagMismatch, MovedGateway, PossibleDrop
 from ..needs_check import NeedsCheck
 from ..pairing import new_cluster_copies
-from .bond_members import can_replace, has_replacement
+from .bond_members import has_replacement
 from .node_list import node_list_lines
 from .renumbering import Renumbering
+from .replaced_cards import has_equivalent_port, replaced_cards
 
 Finding = Unverified | Assumption | ConnectivityLoss
 _ELSEWHERE = IPv4Address("192.0.2.1")
@@ -59,6 +60,7 @@ class DeliberateMoves:
         self._new_cluster_copies = new_cluster_copies(*sites)
         self._old_edges = EdgePorts(check.old)
         self._renumbering = Renumbering(check, sites)
+        self._replaced_cards = replaced_cards(check.old, check.new)
 
     def revise(self, findings: Sequence[Finding]) -> Iterator[Finding]:
         """Yield the findings, without those that the evaluation of the needs supersedes."""
@@ -332,14 +334,8 @@ class DeliberateMoves:
         """Return whether the cards on a port move to equivalent ports of the same switch."""
         cards = list(self._cards_on_port(loss))
         for card in cards:
-            old, new = self._old.cables[card], self._new.cables[card]
-            if new.switch != old.switch or new.is_guess or new.port in {"", old.port}:
-                return False
-            if card not in self._new.switching.port_of:
-                return False  # The new port is down.
-            before = self._old.switches[old.switch].group(old.port)
-            after = self._new.switches[new.switch].group(new.port)
-            if after.name == before.name or not can_replace(after, before):
+            successor = Card(card.host, self._replaced_cards.get(card, card.name))
+            if not has_equivalent_port(self._old, self._new, card, successor):
                 return False
         return bool(cards)
 

@@ -28,6 +28,7 @@ from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans
@@ -76,12 +77,14 @@ def host_findings(
     has_workload: bool,
     cluster: ClusterComparison | None,
     matched_bonds: Collection[tuple[str, str]],
+    successors: Mapping[Card, str],
 ) -> Iterator[Finding]:
     """Yield the losses, the unverified changes and the assumptions for all devices except switches.
 
     ``sites`` holds the old and the new input. ``has_workload`` is true if both versions were simulated with
     the cluster's real traffic, and ``cluster`` is the result of simulating corosync itself. ``matched_bonds``
     holds the file and the name of each new bond whose switch ports are known to match it.
+    ``successors`` holds the cards that replace other cards on equivalent switch ports.
     """
     old_site, new_site = sites
     yield from proxmox_firewall_findings(old_site, new_site)
@@ -111,6 +114,7 @@ def host_findings(
             recorded_addresses={interface.name: interface.addresses or () for interface in recorded},
             unplugged_cards=unplugged_cards(name, old_site),
             relabelled_cards=set(_relabelled_cards(name, pairs)),
+            replaced_cards={card.name: new for card, new in successors.items() if card.host == name},
             vnets=vnets,
             packet_limits=packet_limits,
             matched_bonds={bond for source, bond in matched_bonds if source == pair.new.ledger.source},

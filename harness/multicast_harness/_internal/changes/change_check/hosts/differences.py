@@ -58,6 +58,8 @@ class Surroundings:
     carried_vlans: Mapping[str, frozenset[int]] = field(default_factory=dict)
     """The VLANs that the switch port of each card carries before the change, if that port is known."""
     relabelled_cards: Collection[tuple[str, str]] = ()
+    replaced_cards: Mapping[str, str] = field(default_factory=dict)
+    """The card that replaces each card in its bridge or bond, and has an equivalent switch port."""
     card_names: Mapping[str, str] = field(default_factory=dict)
     """The name that each renamed card already has according to an archive, by its name in the old files."""
     recorded_addresses: Mapping[str, Collection[str]] = field(default_factory=dict)

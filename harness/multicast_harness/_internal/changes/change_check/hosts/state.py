@@ -176,9 +176,10 @@ class HostComparison:
 
     def _after_renaming(self, attachments: frozenset[Attachment]) -> frozenset[Attachment]:
         """Return old attachments with the new names of the network cards."""
+        new_names = {**self._site.replaced_cards, **self._renamed_cards}
         renamed = []
         for attachment in attachments:
-            port = self._renamed_cards.get(attachment.port, attachment.port)
+            port = new_names.get(attachment.port, attachment.port)
             renamed.append(replace(attachment, port=port))
         return frozenset(renamed)
 
