@@ -17,6 +17,7 @@ from support.sites.collected_sites import (
     write_fix,
     write_site,
 )
+from support.sites.generated_sites import Site
 from support.sites.routeros_repairs import write_short_membership
 
 pytestmark = [
@@ -77,3 +78,13 @@ def test_intermittent_loss_is_reproduced_and_its_repair_is_checked_in_the_lab(tm
     assert not records.query_sources("n1", vlans={2}, within_s=135)
     assert records.has_querier("crs", 1)
     assert not records.has_group("crs", 1, "239.1.2.3")
+
+
+def test_quorum_is_not_healthy_if_only_the_timing_of_the_lab_hides_a_missing_querier(tmp_path):
+    old = Site(transport="udp").write(tmp_path / "old")
+    new = Site(transport="udp", switch_lines={"ash": "vlan 41"}).write(tmp_path / "new")
+
+    result = rehearse(old, new)
+
+    assert result.runbook.trial.is_rehearsed
+    assert result.need_states[0] == ("quorum", "broken", "broken")

@@ -437,7 +437,7 @@ class Observer:
                     is_redundant=need.is_redundant and not problem,
                 )
         # A run shows quorum directly, so only for this need does it overrule a predicted failure.
-        if not problem and slot.transition.after.running:
+        if not problem and slot.transition.after.running and not _prediction_stands(predicted):
             needs[QUORUM] = replace(needs[QUORUM], health=Health.HEALTHY, reason="", pairs={})
         return needs
 
