@@ -130,3 +130,35 @@ def test_effect_of_a_fix_lists_the_management_traffic_that_stays_blocked(tmp_pat
     effect = SiteNeeds(site).restored_needs(apply_change(SiteChange(edits=(opening,)), site))
     assert "link0" in effect.needs
     assert [need.name for need in effect.blocked] == blocked
+
+
+def with_first_address(address):
+    stanza = "iface eth1 inet static\n"
+    return interfaces_file(3).replace(stanza, f"{stanza} address {address}/24\n{stanza}")
+
+
+@pytest.mark.parametrize(
+    ("transport", "first_address", "rule", "health"),
+    [
+        ("knet", "10.0.0.103", "masquerade", "broken"),
+        ("knet", "10.5.0.3", "masquerade", "healthy"),
+        ("knet", "10.0.0.103", "ip saddr 192.168.122.0/24 masquerade", "healthy"),
+        ("knet", "10.0.0.103", "meta cpu 1 masquerade", "unknown"),
+        ("udpu", "10.5.0.3", "masquerade", "healthy"),
+        ("udpu", "10.5.0.3", "snat to 10.5.0.3", "unknown"),
+        ("udp", "10.5.0.3", "masquerade", "unknown"),
+        ("udp", "10.5.0.3", "ip saddr 192.168.122.0/24 masquerade", "healthy"),
+    ],
+)
+def test_nat_affects_a_link_only_if_it_selects_another_source(
+    tmp_path, transport, first_address, rule, health
+):
+    overrides = {number: {"/etc/corosync/corosync.conf": corosync_conf(transport)} for number in NODES}
+    overrides[3] |= {INTERFACES: with_first_address(first_address), **nft_nat("ip", rule)}
+    assert assess(tmp_path, overrides).needs["link0"].health == health
+
+
+def test_new_primary_address_fails_behind_an_unchanged_masquerade_rule(tmp_path):
+    old = write_site(tmp_path / "old", overrides={3: nft_nat("ip", 'oifname "eth1" masquerade')})
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": with_first_address("10.0.0.103")})
+    assert check_change(old, new).exit_code is ExitCode.FAILED

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from ..changes.needs.delivery import Health
 from ..changes.needs.running_state import with_daemons
+from ..changes.planned.blocked_needs import open_blocked_needs
 from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
@@ -27,7 +28,7 @@ from ..site.changes import (
 )
 from ..text import join_names
 from . import configured_faults, multicast_fixes, peer_fix
-from .change import with_tested_steps
+from .change import propose, with_tested_steps
 from .presentation.content import CaseFix, FixStep
 from .proposals import ChosenFix, Proposal, describe_nodes, group_by_nodes
 from .ranking import Ranking, Selection
@@ -75,13 +76,36 @@ def choose_fix(
     if not selection.parts:
         return None, []
     selection = _as_verified_proposal(selection, diagnosed, ranking)
-    fix = _describe(selection, causes, ranking)
+    completed = _with_blocked_needs(selection, ranking)
+    fix = _describe(completed, selection.parts, causes, ranking)
     findings = list(_implied_faults(selection, fix, ranking))
     if ranking.needs is None or fix.change.is_manual:
         fix = _with_start_advice(fix, reading, causes)
     else:
         fix = _with_starts(fix, ranking.needs, ranking.site)
-    return ChosenFix(report=fix, parts=selection.parts), findings
+    return ChosenFix(report=fix, parts=completed.parts), findings
+
+
+def _with_blocked_needs(selection: Selection, ranking: Ranking) -> Selection:
+    """Add firewall rules for the other needs that a rule still blocks after corosync is exempt from it."""
+    effect = selection.effect
+    if ranking.needs is None or effect.end is None or not (effect.blocked or effect.unmet):
+        return selection
+    titles, edits = [], []
+    for title, edit in open_blocked_needs(ranking.needs.site, ranking.needs.state, effect.end):
+        if edit.device in selection.devices or edit.lasting_path:
+            titles.append(title)
+            edits.append(edit)
+    if not edits:
+        return selection
+    text = f"allow {join_names(list(dict.fromkeys(titles)))}, which the same firewall rule blocks"
+    steps = tuple(
+        FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo, persist=edit.lasting)
+        for edit in edits
+    )
+    fix = replace(propose(text, edits).fix, steps=steps)
+    completed = ranking.evaluate((*selection.parts, Proposal(fix=fix)))
+    return completed if completed.effect.restored > effect.restored else selection
 
 
 def _as_verified_proposal(selection: Selection, diagnosed: Sequence[Proposal], ranking: Ranking) -> Selection:
@@ -205,10 +229,13 @@ def _with_all_commands(
     return ranking.evaluate(parts)
 
 
-def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -> CaseFix:
+def _describe(
+    selection: Selection, repairs: Sequence[Proposal], causes: Sequence[Cause], ranking: Ranking
+) -> CaseFix:
     """Return a selection as one fix.
 
-    It is verified only if a simulation has run all of it, and it leaves no need broken or impaired.
+    It is verified only if a simulation has run all its ``repairs``, and it leaves no need broken or impaired.
+    Any further part only accepts other traffic than corosync's, so the needs suffice to evaluate it.
     """
     fixes = [part.fix for part in selection.parts]
     steps: list[FixStep] = []
@@ -222,16 +249,19 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
         is_listed = any(text.endswith(cause.kind.remedy) for text in remaining)
         if not is_listed and not _covers(selection, cause, ranking):
             remaining.append(f"{cause.title}; to fix it, {cause.kind.remedy}")
-    if len(fixes) > 1:
+    if len(repairs) > 1:
         notes += (
             f"the {fix.tested_in} has verified only this part: {fix.text}" for fix in fixes if fix.is_verified
         )
     broken = [need for need in selection.effect.unmet if need.health is Health.BROKEN]
     if ranking.needs is not None and selection.effect.diagnosed:
-        if not all(part.causes for part in selection.parts):
+        if not all(part.causes for part in repairs):
             notes.append(_describe_restored(selection, ranking.needs))
         remaining += (describe_needs([need]) for need in broken)
-        notes += (f"even after this fix, {describe_needs([need])}" for need in selection.effect.blocked)
+    for need in selection.effect.blocked:
+        advice = f"if this is intended, use --ignore-need {need.name}"
+        notes.append(f"even after this fix, {describe_needs([need])}; {advice}")
+        broken.append(need)
     if selection.effect.impairs_need:
         notes.append(_IMPAIRS_NEED)
     meets_needs = not selection.effect.impairs_need and all(need.is_guess for need in broken)
@@ -239,7 +269,7 @@ def _describe(selection: Selection, causes: Sequence[Cause], ranking: Ranking) -
     clauses = [_clause(part, ranking) for part in selection.parts]
     combined = CaseFix(
         text="; also ".join(group_by_nodes(clauses, nodes)),
-        is_verified=len(fixes) == 1 and fixes[0].is_verified and meets_needs,
+        is_verified=len(repairs) == 1 and fixes[0].is_verified and meets_needs,
         tested_in=fixes[0].tested_in,
         steps=tuple(steps),
         notes=tuple(dict.fromkeys(notes)),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from ..changes.needs.assessment import Assessment, NeedResult, Pair
 from ..changes.needs.catalogue import QUORUM, SSH
@@ -38,7 +38,7 @@ class NeedEffect:
     """The effect of a change. ``restored`` is empty if the change impairs a need or cannot be evaluated.
 
     ``unmet`` holds the diagnosed needs that are still not healthy afterwards. ``blocked`` holds the
-    management needs that a firewall rule still breaks.
+    management needs that are still broken. ``end`` is the assessment of the changed site.
     """
 
     restored: frozenset[_Item] = frozenset()
@@ -46,6 +46,7 @@ class NeedEffect:
     blocked: tuple[NeedResult, ...] = ()
     impairs_need: bool = False
     detaches_access_list: bool = False
+    end: Assessment | None = field(default=None, compare=False, repr=False)
 
     @property
     def diagnosed(self) -> frozenset[_Item]:
@@ -114,6 +115,7 @@ class SiteNeeds:
             unmet=tuple(self._unmet(after).values()),
             blocked=tuple(filter(_is_blocked_management, after.values())),
             detaches_access_list=_count_access_lists(state) < _count_access_lists(self.state),
+            end=end,
         )
 
     def improved_by(self, effect: NeedEffect) -> list[NeedResult]:
@@ -141,7 +143,7 @@ class SiteNeeds:
 
 
 def _is_blocked_management(need: NeedResult) -> bool:
-    return need.name in _NOT_DIAGNOSED and need.health is Health.BROKEN and need.place is not None
+    return need.name in _NOT_DIAGNOSED - {QUORUM} and need.is_outage and not need.is_guess
 
 
 def _impairs_addresses(start: Assessment, end: Assessment) -> bool:

@@ -21,7 +21,13 @@ from .review.leads import describe_leads, find_leads
 from .review.summary import review
 from .risks import as_risk
 from .rule_types import CauseDefinition, DiagnosisRule, Weight
-from .topics.firewall.firewalls import blocked_query_sources, drops_cluster_traffic, is_superseded
+from .topics.firewall.firewalls import (
+    blocked_query_sources,
+    cited_listing,
+    drops_cluster_traffic,
+    is_superseded,
+)
+from .topics.firewall.flows import cluster_interfaces
 from .topics.multicast.switch_findings import find_snooping_disabled
 from .topics.simulation import ModelFinding
 
@@ -222,8 +228,12 @@ def _unverified_verdict(case: FactIndex, unexplained: Sequence[Gap]) -> str:
         sources = [blocked_query_sources(case, firewall) for firewall in unsure]
         if all(sources):
             networks = join_names(sorted(set().union(*sources)))
-            return f"{at} may drop {dropped}; check that the querier's address is outside {networks}"
-        return f"{at} may drop {dropped}; add the output of `iptables -S; ip -br address` to check"
+            advice = f"check that the querier's address is outside {networks}"
+        elif all(cited_listing(case, one) and cluster_interfaces(case, one.where) for one in unsure):
+            advice = "check whether the counters of the dropping rules rise"
+        else:
+            advice = "add the output of `iptables -S; ip -br address` to check"
+        return f"{at} may drop {dropped}; {advice}"
     if case.failing and case.traffic.uses_multicast:
         return "multicast was lost, but the input is not sufficient to determine the cause"
     if leads := find_leads(case, unexplained):

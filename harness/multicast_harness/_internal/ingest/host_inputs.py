@@ -10,13 +10,14 @@ import json
 import posixpath
 import re
 from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 from ..assumptions import Assumption, AssumptionCode
 from ..diagnosis.topics.hosts.host_state import HostState
 from ..facts import Fact
 from ..facts.hosts import BridgeVlans, Interface
-from .bundles import Inputs, Member, MemberKind
+from .bundles import InputFileError, Inputs, Member, MemberKind
 from .bundles.content import from_bytes
 from .bundles.file_sets import join_network_files
 from .configs.linux.running_state import RUNNING_STATE, Listings, build_device, missing_part
@@ -153,6 +154,18 @@ def applied_network_files(inputs: Inputs) -> set[Member]:
         if has_network and has_firewall and not has_gap:
             applied.update(network_files(members))
     return applied
+
+
+def unsourced_files(inputs: Inputs) -> set[str]:
+    """Return the names of the archives' files in ``interfaces.d`` that no source line includes."""
+    names: set[str] = set()
+    for snapshot in inputs.snapshots:
+        files = network_files([member for member in inputs.members if member.snapshot == snapshot])
+        if any("/interfaces.d/" in member.path for member in files):
+            with suppress(InputFileError):  # The parser reports an unreadable file.
+                used = dict(join_network_files("", files).starts)
+                names.update(member.name for member in files if member.name not in used)
+    return names
 
 
 def _lists_state(command: str) -> bool:

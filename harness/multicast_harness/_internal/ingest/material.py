@@ -19,7 +19,7 @@ from ..site.flows import Flow
 from ..terminal import replace_unprintable
 from .bundles import STDIN, InputFileError, Inputs, Member, MemberKind
 from .file_parser import MAX_OUTPUT_BYTES, FileParser, unreadable
-from .host_inputs import applied_network_files
+from .host_inputs import applied_network_files, unsourced_files
 from .outputs.base.log_lines import is_log_line
 from .outputs.base.parsed_output import ParsedOutput
 from .outputs.base.text import numbered_lines
@@ -100,7 +100,10 @@ def parse_members(
     readings: list[ParsedOutput] = []
     problems: list[Assumption] = []
     applied_files = applied_network_files(inputs)
+    unsourced = unsourced_files(inputs)
     for member in members.values():
+        if member.name in unsourced:
+            continue
         on_progress(replace_unprintable(f"reading {member.name}"))
         try:
             reading = parser.output(member)

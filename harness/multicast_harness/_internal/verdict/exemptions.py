@@ -279,6 +279,8 @@ EXEMPTIONS = (
     # No vendor gives these lengths. The order of the steps is tested with the stated length, and a rehearsal
     # reports the longest interruption that the cluster survives.
     Exemption(name="stated length", claims=(Claim.CHANGE,), codes=(Code.INTERRUPTION_LENGTH,)),
+    # These checks fail only if a device does not perform a command. The operator then undoes the step.
+    Exemption(name="performed step", claims=(Claim.CHANGE,), codes=(Code.READ_BACK_CHECK,)),
     # The check has evaluated these changes. It reports a rule that the lab lacks as a separate finding if
     # the rule may decide a need.
     Exemption(

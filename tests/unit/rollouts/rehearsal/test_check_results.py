@@ -159,3 +159,8 @@ def test_check_on_a_node_without_power_fails(sound):
     slot = step.result.slot
     after = replace(slot.transition.after, off=frozenset({"n2"}))
     assert count_failures(step, slot=replace(slot, transition=replace(slot.transition, after=after)))
+
+
+def test_read_back_checks_are_disclosed_without_withholding_the_pass(sound):
+    assert AssumptionCode.READ_BACK_CHECK in {entry.code for entry in sound.assumptions}
+    assert AssumptionCode.READ_BACK_CHECK not in {doubt.code for doubt in sound.open_doubts}

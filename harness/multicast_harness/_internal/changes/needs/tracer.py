@@ -22,7 +22,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.hosts import TUNNELS
 from multicast_harness._internal.site.link_rules import Segment
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
-from .filters.source_nat import translated_source
+from .filters.source_nat import with_source_nat
 from .hops import HostHop, PortHop
 from .packets import denies_addresses, denies_packet, describe_packet, first_packet, reply_to
 from .switching import AccessList, ActivePort, Switching, outer_tag
@@ -163,7 +163,8 @@ class Tracer:
         _check_access_lists(forward_path, request)
         if connection.group is not None:  # Multicast gets no reply.
             self._check_firewalls(sender, receiver, forward_path, [request])
-            return _size_outcome(connection, forward_path)
+            outcome = _size_outcome(connection, forward_path)
+            return with_source_nat(outcome, connection, self._hosts[sender], self._firewall(sender))
 
         reply = reply_to(request)
         _check_access_lists(return_path, reply)
@@ -173,16 +174,14 @@ class Tracer:
         if is_symmetric:
             variants.append(replace(request, state=State.ESTABLISHED))
         self._check_firewalls(sender, receiver, forward_path, variants)
-        if translated := translated_source(self._firewall(sender), connection, forward_path.interfaces[0]):
-            return translated
         if connection.protocol == TCP:
             self._check_firewalls(receiver, sender, return_path, [reply])
             self._check_firewalls(sender, receiver, forward_path, [replace(request, state=State.ESTABLISHED)])
 
         worse = _unfiltered_outcome(connection, forward_path, return_path)
         if is_symmetric and self._drops_request(receiver, forward_path, request):
-            return replace(worse, needs_tracking=True)
-        return worse
+            worse = replace(worse, needs_tracking=True)
+        return with_source_nat(worse, connection, self._hosts[sender], self._firewall(sender))
 
     def _check_faults(self, host: str, path: _Path, peer: Address, protocol: int) -> None:
         if fault := self._hosts[host].blocking_fault(path.interfaces[0], peer, is_udp=protocol == UDP):

@@ -31,7 +31,7 @@ RULE_FILES = {
     "ebtables": r"/etc/sysconfig/ebtables",
 }
 """Matches the files from which each tool loads its rules at boot."""
-CLUSTER_FILE, _HOST_FILE = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
+CLUSTER_FILE, HOST_FILE = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
 _UFW_DIRECTION = re.compile(r"(?:ufw6?-[\w-]+-)?(in|out)put")
 _PROXMOX_OPTIONS = {"--dest": "-dest", "--proto": "-p", "--dport": "-dport", "--sport": "-sport"}
 
@@ -217,7 +217,7 @@ def patch_proxmox_file(files: PlannedFiles, host: str, rules: Sequence[str], pat
         targets = own[:1]
     else:
         siblings = [member for member in files.of_host(host) if device_path(member)]
-        targets = [files.add(siblings[0], _HOST_FILE)] if shared and siblings else []
+        targets = [files.add(siblings[0], HOST_FILE)] if shared and siblings else []
     if not targets:
         raise NoPatchError("the input has no files of the Proxmox VE firewall")
     for member in targets:

@@ -5,18 +5,15 @@ from __future__ import annotations
 import posixpath
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import replace
 from itertools import permutations, product
 
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls
 from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.site.changes import FilePatch
 from multicast_harness._internal.site.openings import Opening, proxmox_file_rule
 from ..needs.catalogue import corosync_needs
-from ..needs.delivery import Connection
 from ..needs.state import SiteState, link_addresses
+from .blocked_needs import dropped_packets, with_configured_firewalls
 from .cluster import ALL_NODES
 from .files import NoPatchError, PlannedFiles
 from .firewalls import CLUSTER_FILE, patch_proxmox_file
@@ -52,10 +49,7 @@ def proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
     """Yield rules that accept corosync's packets in each file that drops them. Raises NoPatchError."""
     if not any(member.name.endswith(".fw") for member in PlannedFiles(site).members):
         return
-    # A listing of the loaded rules does not show from which file a rule comes.
-    configured = SiteFirewalls(site, list(state.hosts), prefer_files=True)
-    firewalls = {name: configured.of(name) for name in state.firewalls}
-    state = replace(state, firewalls=firewalls, shared_firewall=configured.shared)
+    state = with_configured_firewalls(site, state)
     rules_by_file: dict[str, set[str]] = {}
     for need in corosync_needs(state):
         peers = tuple(sorted({str(connection.destination) for connection in need.connections}))
@@ -63,8 +57,10 @@ def proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
             sources = peers if need.link is not None else ()
             version = each.destination.version
             opening = Opening(version=version, protocol=each.protocol, ports=(each.port,), sources=sources)
-            for name, direction in _dropping_files(state, each):
-                rules_by_file.setdefault(name, set()).add(proxmox_file_rule(opening, direction))
+            for drop in dropped_packets(state, [each]):
+                if drop.file.endswith(".fw") and drop.packet.destination_port == each.port:
+                    rule = proxmox_file_rule(opening, drop.direction.name)
+                    rules_by_file.setdefault(drop.file, set()).add(rule)
     for name, rules in rules_by_file.items():
         files = PlannedFiles(site)
         owners = (node for node in state.files if any(own.name == name for own in files.of_host(node)))
@@ -72,27 +68,3 @@ def proxmox_rules(site: Site, state: SiteState) -> Iterator[_Proposal]:
         patch_proxmox_file(files, node or ALL_NODES, sorted(rules), path)
         file = f"host.fw on {node}" if node else posixpath.basename(name)
         yield node, f"accept the packets of corosync at the top of {file}", tuple(files.patches())
-
-
-def _dropping_files(state: SiteState, connection: Connection) -> Iterator[tuple[str, str]]:
-    """Yield each file of Proxmox VE that drops the first packet of a connection, with "in" or "out"."""
-    hop = state.hosts[connection.sender].next_hop(connection.destination)
-    arrival = state.hosts[connection.receiver].find(connection.destination)
-    if hop is None or arrival is None:
-        return
-    packet = Packet(
-        protocol=connection.protocol,
-        source=connection.source or hop.source,
-        destination=connection.group or connection.destination,
-        source_port=connection.source_port,
-        destination_port=connection.port,
-    )
-    ends = (
-        (connection.sender, Direction.OUT, hop.interface),
-        (connection.receiver, Direction.IN, arrival.interface),
-    )
-    for host, direction, interface in ends:
-        firewall = state.firewall(host)
-        decision = firewall.decide(direction, replace(packet, interface=interface)) if firewall else None
-        if decision is not None and not decision.passes and decision.file.endswith(".fw"):
-            yield decision.file, direction.name.lower()

@@ -304,6 +304,7 @@ def _snooping(device: Device, vlan: int | None, at: Place) -> Snooping:
         on=snooping.state.is_on,
         vlan="" if vlan is None else str(vlan),
         querier=bool(routers) or querier.state.is_on,
+        querier_address="" if routers else str(querier.settings.get("address", "")),
         is_router=bool(routers),
         query_interval_s=_seconds(*intervals, querier.settings.get("interval")),
         membership_s=_seconds(snooping.settings.get("membership_interval")),

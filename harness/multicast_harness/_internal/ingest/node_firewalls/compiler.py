@@ -174,8 +174,9 @@ class _Builder:
             self.assumptions.append(
                 AssumptionCode.FIREWALL_NOT_PARSED.assumption(file=file, line=line, reason=reason)
             )
+        tool = f"{tables[0].tool}-legacy" if tables[0].is_legacy else tables[0].tool
         self.filters.append(
-            Filter(ruleset=Ruleset(parsed.tables), explain=partial(_explain, lines), sets=sets)
+            Filter(ruleset=Ruleset(parsed.tables), explain=partial(_explain, lines), sets=sets, tool=tool)
         )
 
 

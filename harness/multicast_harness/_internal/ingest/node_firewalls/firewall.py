@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -10,11 +10,22 @@ from ipaddress import ip_interface
 from itertools import product
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
+from multicast_harness._internal.net.protocols.firewall.outcomes import (
+    MASQUERADE,
+    matched_interfaces_and_sources,
+)
 from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet
-from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS, Ruleset, TooManyRulesError
+from multicast_harness._internal.net.protocols.firewall.rules import (
+    IP_HOOKS,
+    ChainResult,
+    Effect,
+    Ruleset,
+    TooManyRulesError,
+)
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from multicast_harness._internal.site.openings import ChainAddress
 from .loading import LabRules
 
 _OTHER_INTERFACE = "?"
@@ -42,6 +53,8 @@ class Filter:
     sets: Mapping[str, IpSet] = field(default_factory=dict)
     doubt: Decision | None = None
     """The reason why a packet that the rules drop may pass nevertheless."""
+    tool: str = ""
+    """The program that changes the rules. It is empty if a front end generates them."""
 
 
 class NodeFirewall:
@@ -110,19 +123,49 @@ class NodeFirewall:
                 decision = replace(drops[0], passes=None)
         return decision
 
-    def source_translation(self, packet: Packet) -> Decision | None:
-        """Return the rule that certainly replaces the source of the first packet of a flow, or None."""
+    def dropping_chains(self, direction: Direction, packet: Packet) -> Iterator[ChainAddress]:
+        """Yield the base chains that certainly drop a packet, and that a command can change."""
+        for rules, result in self._chain_results(direction, packet):
+            chain = ChainAddress(rules.tool, result.family, result.table, result.chain.name)
+            if result.passes is False and chain.has_safe_names:
+                yield chain
+
+    def source_translation(self, packet: Packet, masquerade_sources: Collection[Address]) -> Decision | None:
+        """Return the rule that replaces or may replace the source of the first packet of a flow, or None.
+
+        Masquerading selects one of the ``masquerade_sources``.
+        """
         if not self._translates_sources:
             return None
-        own = (*(self._addresses or ()), ip_interface(packet.source))
+        for rules, result in self._chain_results(Direction.OUT, packet):
+            rule = result.translation or result.unsupported
+            if rule is None or (action := rule.unknown_action) is None:
+                continue
+            if action.effect is not Effect.TRANSLATES or result.chain.hook != "postrouting":
+                continue
+            if result.translation is None and not rule.unknown_matches:
+                continue  # NAT skips an untracked packet.
+            if action.name in MASQUERADE:
+                replacements = {source != packet.source for source in masquerade_sources}
+            elif action.source:
+                replacements = {action.replaces_source(str(packet.source))}
+            else:
+                replacements = {True, False}
+            if True in replacements:
+                is_certain = result.translation is not None and all(replacements)
+                return replace(rules.explain(rule.line), passes=False if is_certain else None)
+            if result.translation is not None:
+                break
+        return None
+
+    def _chain_results(self, direction: Direction, packet: Packet) -> Iterator[tuple[Filter, ChainResult]]:
+        local = packet.destination if direction is Direction.IN else packet.source
+        own = (*(self._addresses or ()), ip_interface(local))
         for rules in self._filters:
             context = FlowContext(sets=rules.sets, is_worst_case=False)
             with suppress(TooManyRulesError):  # ``decide`` reports such rules.
-                for result in rules.ruleset.local_results(Direction.OUT, packet, own, context):
-                    if (rule := result.translation) and rule.unknown_action:
-                        is_replaced = rule.unknown_action.replaces_source(str(packet.source))
-                        return rules.explain(rule.line) if is_replaced else None
-        return None
+                for result in rules.ruleset.local_results(direction, packet, own, context):
+                    yield rules, result
 
     @cached_property
     def _translates_sources(self) -> bool:

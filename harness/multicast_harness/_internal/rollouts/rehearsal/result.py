@@ -184,7 +184,7 @@ class Rehearsal:
                 Unverified(file="", reason=reason, code=AssumptionCode.MANUAL_COMMANDS, remedy=remedy)
             )
         limits = [limit for limit in runbook.limits if can_hide_failure(limit, self.end_state.context)]
-        assumptions = tuple(dict.fromkeys((*limits, *self.assumptions)))
+        assumptions = tuple(dict.fromkeys((*limits, *self.assumptions, *runbook.assumed_checks())))
         return replace(self, unapplied=(*obstacles, *self.unapplied), assumptions=assumptions)
 
     @property

@@ -12,6 +12,7 @@ from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.text import join_names
 from ..procedures.instructions.model import CommandBlock, Instructions
+from ..procedures.instructions.requirements import READ_BACK
 from ..procedures.instructions.shell import Preamble
 from ..procedures.instructions.steps import step_instructions, with_recovery
 from ..procedures.instructions.switches import save_commands
@@ -311,6 +312,20 @@ class Runbook:
                 limits += step.rollback.assumptions
         limits += absence_assumptions(start, self.trial.results[-1].slot.transition.after)
         return [*self._failing_checks(), *limits]
+
+    def assumed_checks(self) -> Iterator[Assumption]:
+        """Yield an assumption if any check reads back a file, a setting or the state of a service."""
+        devices: set[str] = set()
+        for step in self.steps:
+            for block in step.instructions.checks:
+                if READ_BACK in block.requirements:
+                    devices.update(block.devices)
+        if devices:
+            reason = (
+                f"the checks that read back files, settings and services on {join_names(sorted(devices))} "
+                "were not run; each device is assumed to accept its commands"
+            )
+            yield AssumptionCode.READ_BACK_CHECK.assumption(file=SOURCE, reason=reason)
 
     def _failing_checks(self) -> Iterator[Assumption]:
         for step in self.steps:

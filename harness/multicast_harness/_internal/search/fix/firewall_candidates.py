@@ -39,7 +39,13 @@ from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.sections.firewall import Firewall
 from multicast_harness._internal.scenario.sections.network import Nodes
-from multicast_harness._internal.site.openings import ALL_GROUPS, MEMBERSHIP, ChainAddress, Opening
+from multicast_harness._internal.site.openings import (
+    ADDRESS_RESOLUTION,
+    ALL_GROUPS,
+    MEMBERSHIP,
+    ChainAddress,
+    Opening,
+)
 from multicast_harness._internal.text import join_names
 from .model import CandidateChange, Change, Permitted, Risk
 
@@ -113,7 +119,7 @@ def _join_directions(
     """
     blocked = []
     for proposal in proposals:
-        if proposal.openings[0].protocol == UDP:
+        if proposal.openings[0].protocol == UDP and proposal.permits is Permitted.APPLICATION:
             unicast = tuple(_samples(plan, owners, replace(proposal, destinations=(None,))))
             if any(_dropping_chains(rulesets, unicast).values()):
                 blocked.append(proposal)
@@ -179,13 +185,14 @@ def _proposals(plan: Plan | None, *, filters_output: bool) -> Iterator[_Proposal
         if any(stream.protocol == VRRP for stream in streams):
             vrrp = Opening(version=version, protocol=VRRP)
             yield _Proposal(traffic="VRRP", openings=(vrrp,), destinations=(None, *own))
-        yield _Proposal(
+        multicast = _Proposal(
             traffic="multicast",
             permits=Permitted.MULTICAST,
             openings=(Opening(version=version, destinations=(ALL_GROUPS[version],)),),
             destinations=own,
             ports=ports,
         )
+        yield _only_for_cluster(multicast, ports) if of_cluster and others <= set(ports) else multicast
         if ports:
             yield _ports(traffic, UDP, ports, _IN, version, own)
         if ports and filters_output:
@@ -193,6 +200,16 @@ def _proposals(plan: Plan | None, *, filters_output: bool) -> Iterator[_Proposal
     for tool in tools:
         if isinstance(tool, PlanCorosync) and (device := tool.quorum.device) is not None:
             yield _ports("connections to qnetd", TCP, (device.port,), _IN, tool.version, ())
+
+
+def _only_for_cluster(multicast: _Proposal, ports: tuple[int, ...]) -> _Proposal:
+    """Limit a proposal for all multicast to a cluster's ports and to the protocols on which they depend."""
+    version = multicast.version
+    groups = (ALL_GROUPS[version],)
+    data = [Opening(version=version, protocol=UDP, ports=(port,), destinations=groups) for port in ports]
+    control = "IGMP" if version == 4 else "MLD, neighbour discovery"
+    openings = (MEMBERSHIP[version], ADDRESS_RESOLUTION[version])
+    return replace(multicast, traffic=f"{control} and the cluster's multicast", openings=(*data, *openings))
 
 
 def _ports(

@@ -5,24 +5,47 @@ from __future__ import annotations
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
+from multicast_harness._internal.ingest.site_network.hosts import Host, NextHop
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from multicast_harness._internal.net.wire.membership import Address
 from ..delivery import Connection, ConnectionOutcome, Health
 from ..packets import describe_packet, first_packet
 
 
-def translated_source(
-    firewall: NodeFirewall | None, connection: Connection, interface: str
-) -> ConnectionOutcome | None:
-    """Return the failure of a UDP connection between fixed addresses and ports, or None without NAT."""
-    is_symmetric = connection.protocol == UDP and connection.port == connection.source_port
-    if firewall is None or connection.source is None or not is_symmetric:
-        return None
-    packet = replace(first_packet(connection, connection.source), interface=interface)
-    rule = firewall.source_translation(packet)
+def with_source_nat(
+    outcome: ConnectionOutcome, connection: Connection, sender: Host, firewall: NodeFirewall | None
+) -> ConnectionOutcome:
+    """Add the effect of source NAT to the outcome of a UDP connection that has a fixed source address.
+
+    Kronosnet rejects another source. The other transports may accept it, depending on the version of
+    corosync and on the filters and routes for the new address.
+    """
+    if firewall is None or connection.source is None or connection.protocol != UDP:
+        return outcome
+    hop = sender.next_hop(connection.destination)
+    if hop is None:
+        return outcome
+    packet = replace(first_packet(connection, connection.source), interface=hop.interface)
+    rule = firewall.source_translation(packet, _masquerade_sources(sender, hop, packet.destination))
     if rule is None:
-        return None
+        return outcome
+    is_certain = rule.passes is False
+    is_broken = is_certain and connection.port == connection.source_port
+    if outcome.health is Health.BROKEN and not is_broken:
+        return outcome
     reason = (
-        f"a NAT rule of {connection.sender} replaces the source address of {describe_packet(packet)} "
-        f"({rule.file}:{rule.line})"
+        f"a NAT rule of {connection.sender} {'replaces' if is_certain else 'may replace'} the source address "
+        f"of {describe_packet(packet)} ({rule.file}:{rule.line})"
     )
-    return ConnectionOutcome(Health.BROKEN, reason, place=(rule.file, rule.line), is_translated=True)
+    health = Health.BROKEN if is_broken else Health.UNKNOWN
+    return ConnectionOutcome(health, reason, place=(rule.file, rule.line), is_translated=is_broken)
+
+
+def _masquerade_sources(sender: Host, hop: NextHop, destination: Address) -> list[Address]:
+    """Return the addresses that masquerading may select. For IPv4, the first suitable address wins."""
+    on_interface = [own.value for own in sender.addresses if own.interface == hop.interface]
+    addresses = [address for address in on_interface if address.version == destination.version]
+    in_subnet = [address for address in addresses if destination in address.network]
+    if destination.version == 6:
+        return [address.ip for address in in_subnet or addresses]
+    return [addresses[0].ip if destination.is_multicast else hop.source]

@@ -162,15 +162,11 @@ def _cluster_origins(case: FactIndex, one: HostFilter, listing: FirewallRules) -
 
 
 def _without_remote_networks(case: FactIndex, origins: list[Origin]) -> list[Origin]:
-    """Remove the blocked public networks in which the site has no address. No router forwards a query."""
+    """Remove the blocked networks that cannot contain the querier. No router forwards a query."""
     if len(origins) > MAX_CANDIDATES:
         return origins  # The rules may block further networks, which were not tried.
-    addresses = [*_INTERNAL_NETWORKS, *(str(network_of(fact)) for fact in case.all(HostAddress))]
-    addresses += (fact.address for fact in case.all(QuerierSeen))
-    for fact in case.all(Snooping):
-        addresses += (fact.address, fact.querier_address)
     local = []
-    for address in addresses:
+    for address in _query_sources(case):
         with suppress(ValueError):  # The address is empty, masked or an IPv6 address.
             local.append(IPv4Network(address, strict=False))
     return [
@@ -178,6 +174,21 @@ def _without_remote_networks(case: FactIndex, origins: list[Origin]) -> list[Ori
         for origin in origins
         if not (origin.drops and origin.network) or any(map(IPv4Network(origin.network).overlaps, local))
     ]
+
+
+def _query_sources(case: FactIndex) -> list[str]:
+    """Return the addresses and networks from which the cluster may receive queries."""
+    known = [querier.address for querier in case.queriers]
+    enabled = [fact for fact in case.all(Snooping) if fact.querier and fact.family is Family.IGMP]
+    known += (fact.querier_address or fact.address for fact in enabled if case.may_be_cluster_vlan(fact.vlan))
+    has_addresses = all(parse_ip_address(address.partition("/")[0]) for address in known)
+    if known and has_addresses and case.vlans:
+        return [*known, *map(str, case.networks)]
+    addresses = [*_INTERNAL_NETWORKS, *(str(network_of(fact)) for fact in case.all(HostAddress))]
+    addresses += (fact.address for fact in case.all(QuerierSeen))
+    for fact in case.all(Snooping):
+        addresses += (fact.address, fact.querier_address)
+    return addresses
 
 
 def _cluster_flows(case: FactIndex, host: str, flow: HostFlow) -> Iterator[HostFlow]:

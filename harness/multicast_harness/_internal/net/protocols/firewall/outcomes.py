@@ -28,6 +28,7 @@ from .rules import (
 
 __all__ = [
     "BRIDGED_HOOKS",
+    "MASQUERADE",
     "MAX_RULES",
     "ChainResult",
     "FlowContext",
@@ -41,6 +42,7 @@ __all__ = [
 ]
 
 _PROTOCOLS = (IGMP, UDP, ICMPV6)
+MASQUERADE = frozenset({"masquerade", "-j MASQUERADE"})
 BRIDGED_HOOKS = ("prerouting", "forward", "postrouting")
 
 
@@ -125,7 +127,7 @@ def _masquerades(rule: FirewallRule, result: ChainResult) -> bool:
     action = rule.unknown_action
     if action is None or action.effect is not Effect.TRANSLATES or rule.unknown_matches:
         return False
-    return result.chain.hook == "postrouting" and action.name in {"masquerade", "-j MASQUERADE"}
+    return result.chain.hook == "postrouting" and action.name in MASQUERADE
 
 
 def matched_interfaces_and_sources(
