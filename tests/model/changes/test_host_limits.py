@@ -5,7 +5,7 @@ from multicast_harness import check_change, rehearse
 from multicast_harness._internal.case.site_needs import SiteNeeds
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.predicted_health import translating_nodes
+from multicast_harness._internal.changes.needs.predicted_health import early_nodes, translating_nodes
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
@@ -162,3 +162,10 @@ def test_new_primary_address_fails_behind_an_unchanged_masquerade_rule(tmp_path)
     old = write_site(tmp_path / "old", overrides={3: nft_nat("ip", 'oifname "eth1" masquerade')})
     new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": with_first_address("10.0.0.103")})
     assert check_change(old, new).exit_code is ExitCode.FAILED
+
+
+@pytest.mark.parametrize(("transport", "nodes"), [("udpu", {"n1", "n2"}), ("knet", set())])
+def test_majority_starts_before_a_udpu_node_that_only_sends(tmp_path, transport, nodes):
+    overrides = {number: {"/etc/corosync/corosync.conf": corosync_conf(transport)} for number in NODES}
+    overrides[3]["iptables-save -c"] = "*filter\n:INPUT DROP [0:0]\nCOMMIT\n"
+    assert early_nodes(assess(tmp_path, overrides)) == nodes

@@ -71,9 +71,11 @@ def test_global_mtu_change_applies_to_switches_and_hosts(lines):
 
 
 def test_only_added_firewall_rules_are_emitted(lines):
-    ((typed, undo),) = lines["allow multicast in the firewall of n"]["n1 to n2"]
-    assert typed == ("iptables -I INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",)
-    assert undo == ("iptables -D INPUT -m addrtype --dst-type MULTICAST -j ACCEPT",)
+    steps = lines["allow IGMP and the cluster's multicast in the firewall of n"]["n1 to n2"]
+    assert steps == [
+        ((f"iptables -I INPUT {match} -j ACCEPT",), (f"iptables -D INPUT {match} -j ACCEPT",))
+        for match in ("-m addrtype --dst-type MULTICAST -p udp --dport 5405", "-p igmp")
+    ]
 
 
 def test_cluster_change_emits_corosync_conf_fragment(lines):

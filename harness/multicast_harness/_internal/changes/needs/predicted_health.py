@@ -59,6 +59,14 @@ def translating_nodes(assessment: Assessment) -> set[str]:
     return {connection.sender for connection in connections if assessment.outcome(connection).is_translated}
 
 
+def early_nodes(assessment: Assessment) -> set[str]:
+    """Return the nodes that must start first, so that a new cluster shows the fault of a running one."""
+    if assessment.state.config.transport is Transport.UDPU and not assessment.membership.is_whole:
+        # The joins of a node that only sends keep the other nodes from forming their first ring.
+        return set(assessment.membership.quorate)
+    return translating_nodes(assessment)  # NAT does not apply to a connection that the peer has opened.
+
+
 def forms_ring(assessment: Assessment) -> bool:
     """Return whether the daemons would form one working ring if all of them started in a state.
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring, translating_nodes
+from multicast_harness._internal.changes.needs.predicted_health import early_nodes, forms_ring
 from multicast_harness._internal.changes.needs.state import (
     SiteState,
     link_addresses,
@@ -217,8 +217,7 @@ class RehearsalScenario:
         if ageing_s:
             start_times = dict.fromkeys(start.running, duration(ageing_s))
             section["starts"] = OneLine(start_times)
-        elif first_senders := translating_nodes(self.assessments[0]):
-            # NAT does not apply to a connection that the peer has opened.
+        elif first_senders := early_nodes(self.assessments[0]):
             later = [node for node in start.running if node not in first_senders]
             section["starts"] = OneLine(dict.fromkeys(later, duration(_HEAD_START_S)))
         quorum_server = _quorum_server(self._states)
