@@ -8,6 +8,7 @@ from multicast_harness import ArgumentError, check_change, rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.rollouts.rehearsal.result import MissingLab
 
+from support.sites.generated_sites import Site
 from support.sites.layouts import LAYOUTS
 
 pytestmark = pytest.mark.slow
@@ -270,3 +271,13 @@ def test_only_a_meaningful_statement_is_an_assumption(tmp_path, layout, file, an
     assumptions = rehearse(old, step=["wait 1s"], lab=False).assumptions
 
     assert sum(entry.file.endswith(file) and entry.line > 0 for entry in assumptions) == count
+
+
+def test_advised_start_of_a_stopped_cluster_is_safe(tmp_path):
+    old = Site(nodes={"n1": "ash", "n2": "fir"}, quorum="two_node: 1").write(tmp_path)
+    stop = "stop corosync on all"
+    in_turn = rehearse(old, step=[stop, "start corosync on n1", "start corosync on n2"], lab=False)
+
+    (advised,) = re.findall(r'"(.+?)"', in_turn.advice)
+
+    assert rehearse(old, step=[stop, advised], lab=False).runbook.trial.is_safe

@@ -95,7 +95,10 @@ def _listing(title: str, doubts: Sequence[Doubt], *, show_all: bool) -> Iterator
 def _advise_on_step(steps: Sequence[RunbookStep], number: int) -> str:
     """Return the next step after a harmful step of the user, for which no safe procedure was found."""
     harmful = steps[number - 1]
-    is_outage = not assessment_of(harmful.result.slot.transition.after).membership.quorate
+    transition = harmful.result.slot.transition
+    is_outage = not assessment_of(transition.after).membership.quorate
+    if is_outage and not transition.before.running:
+        return f'replace step {number} and the later starts with "start corosync on all"'
     if is_outage:
         for later in steps[number:]:
             slot = later.result.slot
