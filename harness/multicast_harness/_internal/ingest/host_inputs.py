@@ -161,10 +161,11 @@ def unsourced_files(inputs: Inputs) -> set[str]:
     names: set[str] = set()
     for snapshot in inputs.snapshots:
         files = network_files([member for member in inputs.members if member.snapshot == snapshot])
-        if any("/interfaces.d/" in member.path for member in files):
+        fragments = {member.name for member in files if "/interfaces.d/" in member.path}
+        if fragments:
             with suppress(InputFileError):  # The parser reports an unreadable file.
                 used = dict(join_network_files("", files).starts)
-                names.update(member.name for member in files if member.name not in used)
+                names |= fragments - used.keys()
     return names
 
 
