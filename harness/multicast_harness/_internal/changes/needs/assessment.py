@@ -271,6 +271,7 @@ class Assessment:
             reason=worst.reason,
             is_guess=worst.is_guess,
             place=worst.place,
+            remedy=worst.remedy,
             is_redundant=need.kind is not NeedKind.SERVICE and self.membership.is_whole,
             pairs=worst_by_pair,
         )

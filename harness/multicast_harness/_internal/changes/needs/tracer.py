@@ -22,7 +22,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.hosts import TUNNELS
 from multicast_harness._internal.site.link_rules import Segment
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
-from .filters.source_nat import with_source_nat
+from .filters.host_nat import with_nat
 from .hops import HostHop, PortHop
 from .packets import denies_addresses, denies_packet, describe_packet, first_packet, reply_to
 from .switching import AccessList, ActivePort, Switching, outer_tag
@@ -164,7 +164,7 @@ class Tracer:
         if connection.group is not None:  # Multicast gets no reply.
             self._check_firewalls(sender, receiver, forward_path, [request])
             outcome = _size_outcome(connection, forward_path)
-            return with_source_nat(outcome, connection, self._hosts[sender], self._firewall(sender))
+            return with_nat(outcome, connection, self._hosts, self._firewall)
 
         reply = reply_to(request)
         _check_access_lists(return_path, reply)
@@ -181,7 +181,7 @@ class Tracer:
         worse = _unfiltered_outcome(connection, forward_path, return_path)
         if is_symmetric and self._drops_request(receiver, forward_path, request):
             worse = replace(worse, needs_tracking=True)
-        return with_source_nat(worse, connection, self._hosts[sender], self._firewall(sender))
+        return with_nat(worse, connection, self._hosts, self._firewall)
 
     def _check_faults(self, host: str, path: _Path, peer: Address, protocol: int) -> None:
         if fault := self._hosts[host].blocking_fault(path.interfaces[0], peer, is_udp=protocol == UDP):

@@ -22,6 +22,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
     Effect,
     Ruleset,
     TooManyRulesError,
+    UnknownAction,
 )
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import LinuxCommand
@@ -135,16 +136,7 @@ class NodeFirewall:
 
         Masquerading selects one of the ``masquerade_sources``.
         """
-        if not self._translates_sources:
-            return None
-        for rules, result in self._chain_results(Direction.OUT, packet):
-            rule = result.translation or result.unsupported
-            if rule is None or (action := rule.unknown_action) is None:
-                continue
-            if action.effect is not Effect.TRANSLATES or result.chain.hook != "postrouting":
-                continue
-            if result.translation is None and not rule.unknown_matches:
-                continue  # NAT skips an untracked packet.
+        for action, rule in self._translations(Direction.OUT, packet, "postrouting"):
             if action.name in MASQUERADE:
                 replacements = {source != packet.source for source in masquerade_sources}
             elif action.source:
@@ -152,11 +144,31 @@ class NodeFirewall:
             else:
                 replacements = {True, False}
             if True in replacements:
-                is_certain = result.translation is not None and all(replacements)
-                return replace(rules.explain(rule.line), passes=False if is_certain else None)
-            if result.translation is not None:
+                return rule if all(replacements) else replace(rule, passes=None)
+            if rule.passes is False:
                 break
         return None
+
+    def destination_translation(self, direction: Direction, packet: Packet) -> Decision | None:
+        """Return the rule that may give the first packet of a flow another destination or port, or None."""
+        hook = "prerouting" if direction is Direction.IN else "output"
+        return next((rule for _, rule in self._translations(direction, packet, hook)), None)
+
+    def _translations(
+        self, direction: Direction, packet: Packet, hook: str
+    ) -> Iterator[tuple[UnknownAction, Decision]]:
+        """Yield the NAT rules of a hook that may match. ``passes`` is None if the match is uncertain."""
+        if hook not in self._nat_hooks:
+            return
+        for rules, result in self._chain_results(direction, packet):
+            rule = result.translation or result.unsupported
+            if rule is None or (action := rule.unknown_action) is None:
+                continue
+            if action.effect is not Effect.TRANSLATES or result.chain.hook != hook:
+                continue
+            if result.translation is None and not rule.unknown_matches:
+                continue  # NAT skips an untracked packet.
+            yield action, replace(rules.explain(rule.line), passes=False if result.translation else None)
 
     def _chain_results(self, direction: Direction, packet: Packet) -> Iterator[tuple[Filter, ChainResult]]:
         local = packet.destination if direction is Direction.IN else packet.source
@@ -168,11 +180,12 @@ class NodeFirewall:
                     yield rules, result
 
     @cached_property
-    def _translates_sources(self) -> bool:
-        for rules, version in product(self._filters, (4, 6)):
-            if any(chain.translates for chain, _ in rules.ruleset.base_chains(version, "postrouting")):
-                return True
-        return False
+    def _nat_hooks(self) -> set[str]:
+        hooks = set()
+        for rules, version, hook in product(self._filters, (4, 6), IP_HOOKS):
+            if any(chain.translates for chain, _ in rules.ruleset.base_chains(version, hook)):
+                hooks.add(hook)
+        return hooks
 
     @cached_property
     def bridge_filters(self) -> list[Filter]:

@@ -1,18 +1,50 @@
-"""Find the NAT rules that give corosync's packets a source address which its peers reject."""
+"""Find the hosts' NAT rules that divert a connection, or give it a source address that corosync rejects."""
 
 from __future__ import annotations
 
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from multicast_harness._internal.ingest.node_firewalls import NodeFirewall
 from multicast_harness._internal.ingest.site_network.hosts import Host, NextHop
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction
 from multicast_harness._internal.net.wire.membership import Address
 from ..delivery import Connection, ConnectionOutcome, Health
 from ..packets import describe_packet, first_packet
 
 
-def with_source_nat(
+def with_nat(
+    outcome: ConnectionOutcome,
+    connection: Connection,
+    hosts: Mapping[str, Host],
+    firewall_of: Callable[[str], NodeFirewall | None],
+) -> ConnectionOutcome:
+    """Add the effect of the NAT rules at both ends to the outcome of a connection.
+
+    A diverted connection is unknown, because its new destination may offer the same service.
+    """
+    sender, receiver = hosts[connection.sender], hosts[connection.receiver]
+    outcome = _with_source_nat(outcome, connection, sender, firewall_of(connection.sender))
+    if outcome.health is Health.BROKEN:
+        return outcome
+    for name, direction in ((connection.sender, Direction.OUT), (connection.receiver, Direction.IN)):
+        firewall = firewall_of(name)
+        if firewall is None or (hop := sender.next_hop(connection.destination)) is None:
+            continue
+        local_end = hop if direction is Direction.OUT else receiver.find(connection.destination)
+        if local_end is None:
+            continue
+        packet = first_packet(connection, connection.source or hop.source)
+        if rule := firewall.destination_translation(
+            direction, replace(packet, interface=local_end.interface)
+        ):
+            reason = f"a NAT rule of {name} may divert {describe_packet(packet)} ({rule.file}:{rule.line})"
+            remedy = "exempt these packets from the NAT rule" if rule.passes is False else ""
+            return ConnectionOutcome(Health.UNKNOWN, reason, place=(rule.file, rule.line), remedy=remedy)
+    return outcome
+
+
+def _with_source_nat(
     outcome: ConnectionOutcome, connection: Connection, sender: Host, firewall: NodeFirewall | None
 ) -> ConnectionOutcome:
     """Add the effect of source NAT to the outcome of a UDP connection that has a fixed source address.
