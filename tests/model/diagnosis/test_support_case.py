@@ -248,19 +248,19 @@ def test_the_explanation_quotes_a_rule_with_the_interface_name_of_the_host(tmp_p
     assert (report.fix.is_verified, report.fix.remaining) == (True, ())
 
 
-def test_a_verified_fix_names_the_fault_that_it_does_not_cover(tmp_path, capsys):
-    files = site(tmp_path, WITHOUT_N3, switch(), on_n3=n3_with_firewall(["BROADCAST"], "DOWN"))
+def test_a_partial_fix_names_the_fault_that_it_does_not_cover(tmp_path, capsys):
+    files = site(tmp_path, WITHOUT_N3, switch(), on_n3=n3_with_firewall(["NO-CARRIER", "UP"], "DOWN"))
     case = mcast.diagnose_case(files)
     commands = [line for step in case.report.fix.steps for line in step.commands]
     assert case.report.causes[0].key == "host-firewall-cluster-port"
-    assert case.report.fix.is_verified
+    assert not case.report.fix.is_verified
     assert all(line.startswith("iptables") for line in commands)
     (remaining,) = case.as_data()["fix"]["remaining"]
-    assert "ip link set ens19 up" in remaining
+    assert "check the cable" in remaining
     assert "does not cover every fault" in case.report.summary.action
-    assert "Not covered by this fix:</strong> ens19 on n3 is down" in case.as_html()
+    assert "Not covered by this fix:</strong> ens19 on n3 has no carrier" in case.as_html()
     execute(["diagnose", *files])
-    assert "not covered: ens19 on n3 is down" in capsys.readouterr().out
+    assert "not covered: ens19 on n3 has no carrier" in capsys.readouterr().out
 
 
 def test_an_unverified_fix_has_the_commands_for_both_faults(tmp_path):

@@ -17,8 +17,9 @@ from ..search.fix.model import CandidateChange
 from ..search.fix.search import apply_changes
 from ..testing.scenario_data import scenario_sections, variant_changes
 from ..testing.trial import GENERATED, Edit, edited
+from .change import with_applied_change
 from .forecast import import_site, load_draft, without_guessed_snooping
-from .proposals import ChosenFix
+from .proposals import ChosenFix, Proposal
 
 _SOURCE_KEYS = frozenset({"line", "lines"})
 """The keys that cite the input. They differ in every patched file, and have no effect."""
@@ -38,6 +39,21 @@ def fixed_variant(
     for part in fix.parts:
         moves += part.moves
     return apply_changes(failing, moves) if all(part.moves for part in fix.parts) else None
+
+
+def omitted_part(fix: ChosenFix, site: Site, *, replays: bool) -> Proposal | None:
+    """Return a part of a written fix that the imported network does not show, if any. Raises HarnessError."""
+    if fix.change.obstacles:
+        return None
+    for part in fix.parts:
+        # A replica combines its repairs in one part, so the effect of each on the model is unknown.
+        if part.fix.tested_in == "replica" and len(part.causes) > 1:
+            return part
+        if len(fix.parts) > 1 and not part.moves:
+            alone = ChosenFix.of(with_applied_change(part.fix, site))
+            if not file_edits(alone, site, replays=replays):
+                return part
+    return None
 
 
 def file_edits(fix: ChosenFix, site: Site, *, replays: bool = False) -> list[Edit]:

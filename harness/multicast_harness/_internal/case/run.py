@@ -25,6 +25,7 @@ from ..terminal import replace_unprintable
 from ..testing.trial import OnProgress, TimedBatch
 from .forecast import import_site, without_guessed_snooping
 from .incident.selection import has_probable_cause, past_incident
+from .model_coverage import with_omitted_causes
 from .presentation.content import CaseFix, CaseReport, FixAction, IncidentReport, ReplicaReport, ReplicaStatus
 from .proposals import ChosenFix, Proposal
 from .reading import Reading, apply_rules, is_only_configuration, require_health
@@ -125,7 +126,7 @@ class Case:
         is_modelled = self.simulation.shows_symptom or self.simulation.filtered is not None
         if self.replay is not None and not is_modelled:
             raise NoScenarioError(f"the incident was not reproduced. {self.replay.report.text}")
-        return regression_text(self.simulation, self.report, self.fix, self.site)
+        return regression_text(self.simulation, self.reading, self.fix, self.site)
 
     def _replica_scenario(self) -> str:
         from .replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
@@ -179,6 +180,7 @@ def diagnose_site(
     if simulation.findings or simulation.doubts:
         reading = apply_rules(material, predicted=simulation.findings, doubts=simulation.doubts)
     reading = require_health(reading)
+    simulation = with_omitted_causes(simulation, reading)
     stages = _LabStages(
         site=site,
         reading=reading,

@@ -123,7 +123,9 @@ def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Time
         result = _simulate(valid, reading, observed, batch)
         result = _with_host_interfaces(result, {n.name: n.renamed_interfaces for n in valid.draft.nodes})
     has_own_config = is_present and bool(valid.own_configs)
-    if (has_down_interface or has_own_config) and result.reproduction.status is not Status.REPRODUCED:
+    is_modelled = all(cause.key in MODELLED_CAUSES for cause in _probable_causes(reading, observed))
+    is_complete = is_modelled and result.reproduction.status is Status.REPRODUCED
+    if (has_down_interface or has_own_config) and not is_complete:
         with suppress(TimeLimitError, ScenarioError):  # A scenario cannot express every differing setting.
             return _with_recorded_faults(valid, result, reading, observed, batch)
     return result
@@ -158,6 +160,8 @@ def _with_recorded_faults(
     trace = trace_losses(variant, plan, batch, reading.assessment.traffic)
     predicted = _predict(variant, plan, trace, reading, observed, batch)
     differences = _describe_differences(predicted, observed)
+    if configured.reproduction.status is Status.REPRODUCED:
+        return replace(configured, replayed=None if differences else predicted)
     outcome = (
         f"differs in {differences}, so there may be a further fault"
         if differences

@@ -12,6 +12,7 @@ from dataclasses import replace
 from itertools import product
 
 from ..facts import Fact, TotemLogged
+from ..facts.hosts import CorosyncSettings
 from ..facts.logs import EventKind, LogEvent
 from .cause_types import Cause, FaultSite, Level
 from .fact_index import FactIndex
@@ -175,7 +176,22 @@ def _is_provoked(effect: Cause, trigger: Cause, case: FactIndex) -> bool:
 def _may_produce(cause: Cause, effect: Cause, case: FactIndex) -> bool:
     if _is_provoked(effect, cause, case):
         return True
+    if cause.key == "config-mismatch" and effect.key in {"no-route", "address-missing"}:
+        return _may_differ_in_addresses(cause)
     return _is_known_origin(cause, effect) and not _is_provoked(cause, effect, case)
+
+
+def _may_differ_in_addresses(mismatch: Cause) -> bool:
+    """Return False if a mismatch cites only configurations that have the same unicast addresses."""
+    versions = set()
+    for fact in cited_facts(mismatch):
+        if isinstance(fact, CorosyncSettings):
+            addresses = (item for item in fact.settings if item[0].endswith(("_addr", ".bindnetaddr")))
+            versions.add((fact.is_running, frozenset(addresses)))
+        elif not isinstance(fact, LogEvent):
+            return True
+    # The daemon adds settings of its own, so files and running configurations are compared separately.
+    return not versions or len(versions) > len({is_running for is_running, _ in versions})
 
 
 def _is_known_origin(cause: Cause, effect: Cause) -> bool:
