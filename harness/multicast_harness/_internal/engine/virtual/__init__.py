@@ -131,7 +131,11 @@ class VirtualBackend:
         from .guest_kernel import GuestKernel, run  # noqa: PLC0415
 
         kernel = self._found()
-        memory_mb = memory.required_mb(sum(len(cluster.hosts) for cluster in installed_clusters(plan)))
+        clusters = installed_clusters(plan)
+        memory_mb = memory.required_mb(
+            sum(len(cluster.hosts) for cluster in clusters),
+            uses_multicast=any(cluster.transport.needs_multicast for cluster in clusters),
+        )
         # Programs get a dedicated kernel, because they could stall a shared kernel.
         # So do hosts with Open vSwitch, because a shared kernel lacks its datapath.
         has_ovs = VSCTL in tool_users(plan)

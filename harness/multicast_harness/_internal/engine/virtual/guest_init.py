@@ -100,7 +100,7 @@ def serve(machine: Path) -> None:
                 os._exit(0)
         setns(own, CLONE_NEWPID)
         if killer := _wait(running, following):
-            job.end(LabError(f"the lab was killed by signal {killer}; it may have run out of memory"))
+            job.end(LabError(f"the lab was killed by signal {killer}"))
         while not following.is_wanted():
             time.sleep(_POLL_INTERVAL_S)
         _restore_kernel(number + 1)

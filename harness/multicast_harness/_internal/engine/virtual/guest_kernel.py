@@ -196,6 +196,12 @@ class GuestKernel:
         output = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
         return "\n".join(output.splitlines()[-_LAST_LINES:])
 
+    def count_oom_kills(self) -> int:
+        """Return the number of processes that the kernel has killed for lack of memory since it booted."""
+        with suppress(FileNotFoundError):  # the kernel has been abandoned
+            return self._console.read_bytes().count(b"Out of memory: Killed process")
+        return 0
+
     def crash_error(self, console_log: Path) -> LabError:
         """Save the console output of a kernel that has exited, and return the error to raise."""
         problem = "the User Mode Linux kernel exited unexpectedly"
@@ -235,6 +241,7 @@ class RunningJob:
         self._emit = emit
         self._watchdog = watchdog
         self._reader = Reader(job.records)
+        self._earlier_oom_kills = machine.count_oom_kills()
 
     def wait(self, poll: Callable[[], _Result | None]) -> _Result | None:
         """Run the kernel and emit the lab's records until ``poll`` returns a result, or until the lab ends.
@@ -272,6 +279,8 @@ class RunningJob:
         self._job.remove()
         if isinstance(error, HostError) and error.missing.startswith(str(self.folder.parent)):
             raise WriteError(error.missing, _DISK_FULL_HINT)
+        if type(error) is LabError and self._machine.count_oom_kills() > self._earlier_oom_kills:
+            raise LabError(f"the User Mode Linux kernel reached its memory limit: {error}")
         if error is not None:
             raise error
 

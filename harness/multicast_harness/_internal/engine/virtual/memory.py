@@ -16,11 +16,15 @@ MEMORY_MB = 1024
 """The usual memory limit of a kernel. Host memory is only allocated as it is used."""
 _SHARED_DAEMONS, _PER_DAEMON_MB = 6, 192
 """The number of corosync daemons that fit in the usual memory, and the memory per daemon in larger labs."""
+_SHARED_MULTICAST_DAEMONS, _PER_MULTICAST_DAEMON_MB = 3, 384
+"""The same limits for multicast. A daemon grows to about 330 MB while its ring loses multicast under load."""
 _SHARED = "/dev/shm"  # noqa: S108  the kernel creates an unlinked file there
 
 
-def required_mb(daemons: int) -> int:
+def required_mb(daemons: int, *, uses_multicast: bool = False) -> int:
     """Return the memory limit for a lab with some corosync daemons, each of which locks its memory."""
+    if uses_multicast and daemons > _SHARED_MULTICAST_DAEMONS:
+        return _PER_MULTICAST_DAEMON_MB * daemons
     return MEMORY_MB if daemons <= _SHARED_DAEMONS else _PER_DAEMON_MB * daemons
 
 
