@@ -1,12 +1,16 @@
 """The runbook and the replica revert the entry of a removed hook without restarting its interface."""
 
 from dataclasses import replace
+from ipaddress import ip_address
 
 import pytest
 from multicast_harness._internal.changes.change_check.line_diff import changed_settings
 from multicast_harness._internal.changes.needs.hooks.effects import keeps_paths
 from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK, parse_live_commands
 from multicast_harness._internal.ingest.site_network.hosts import RecordedFault, RecordedState
+from multicast_harness._internal.rollouts.procedures.instructions.live_commands import (
+    live_network_instructions,
+)
 from multicast_harness._internal.rollouts.procedures.ordering.kernel_state import NetworkChange
 from multicast_harness._internal.rollouts.rehearsal.host_coverage import applied_changes
 from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
@@ -74,3 +78,17 @@ def test_added_nft_exception_runs_without_a_restart():
     )
     change = NetworkChange(before=host(drop), after=host(drop, accept))
     assert (change.opaque, [rule.add for rule in change.hook_rules("added")]) == (set(), [accept])
+
+
+def test_ebtables_exception_for_udp_implies_neither_lost_ssh_nor_unchanged_files():
+    accept = "ebtables -I INPUT -p IPv4 --ip-proto udp --ip-dport 5405 -j ACCEPT"
+    commands = parse_live_commands([accept])
+    fault = RecordedFault(repair=commands[0], undo=(parse_command(accept.replace("-I", "-D")),))
+    before = replace(host(), recorded=RecordedState(faults=(fault,)))
+    assert before.blocking_fault("eno1", ip_address("10.0.0.1"), is_udp=True) is fault
+    assert before.blocking_fault("eno1", ip_address("10.0.0.1"), is_udp=False) is None
+
+    live = HostFile(path=LIVE_NETWORK, name="", text=accept, commands=commands)
+    after = replace(host(accept), recorded=before.recorded, files=(live,))
+    (note,) = live_network_instructions(before, after).commands[0].notes
+    assert "only" not in note

@@ -28,7 +28,15 @@ from ..shared.kernel_option import kernel_option
 from ..shared.other_hosts import allow_other_hosts_option, can_prompt, confirmation
 from ..shared.progress import ProgressLine
 from ..shared.results import Results
-from ..shared.selection import Overrides, capture, plans, resolve_captures, variants, warn
+from ..shared.selection import (
+    Overrides,
+    capture,
+    plans,
+    resolve_captures,
+    suggest_virtual_time,
+    variants,
+    warn,
+)
 from ..shared.value_types import Duration
 from .run_records import RunBookkeeper, parse_shard_option
 
@@ -173,6 +181,8 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
     chosen = ledger.select_for_shard({f"{plan.file}::{plan.variant}": plan for plan in found}, backend)
     if not quiet:
         warn(chosen.values())
+        if lab == backends.DEFAULT and real_switch is None:
+            suggest_virtual_time(chosen.values())
     results = Results(
         wants_json=wants_json,
         quiet=quiet,

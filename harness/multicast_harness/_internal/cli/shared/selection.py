@@ -15,7 +15,9 @@ from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.captures import parse_port, resolve_ports
 from multicast_harness._internal.errors import ArgumentError, Problem, ScenarioError
 from multicast_harness._internal.plan.build import build, build_all
+from multicast_harness._internal.plan.plan_warnings import LONG_S
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.loader import SUFFIX, LoadedVariant, examine, files
 from multicast_harness._internal.scenario.missing_files import describe_missing
 from multicast_harness._internal.scenario.ownership import describe_skipped_files, is_scenario_file
@@ -95,6 +97,20 @@ def warn(found: Iterable[Plan]) -> None:
     """Print the plans' warnings on stderr, deduplicated and in file order."""
     for problem in sorted({warning for plan in found for warning in plan.warnings}):
         click.echo(f"{problem.file}:{problem.line}:{problem.column}: warning: {problem.message}", err=True)
+
+
+def suggest_virtual_time(found: Iterable[Plan]) -> None:
+    """Print a note on stderr if the installed corosync or a restored host makes a real-time lab slow."""
+    longest_s = 0.0
+    for plan in found:
+        if installed_clusters(plan) or plan.linux_hosts:
+            longest_s = max(longest_s, plan.duration_s / plan.speed)
+    if longest_s >= LONG_S:
+        click.echo(
+            f"note: this run takes at least {longest_s // 60:.0f} minutes in real time; "
+            "use --backend virtual to skip idle time",
+            err=True,
+        )
 
 
 def capture(text: str) -> tuple[str, str]:

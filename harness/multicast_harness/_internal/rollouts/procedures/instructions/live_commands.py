@@ -22,7 +22,7 @@ from .kernel_checks import kernel_checks, lacks, shows
 from .model import Instructions
 
 _NOTE = (
-    "These commands change only the running state. The fault will return if a script or a program that this "
+    "These commands correct the running state. The fault will return if a script or a program that this "
     "fix does not edit has caused it."
 )
 
