@@ -263,7 +263,8 @@ def _cause(reading: Reading) -> str:
 
 def _is_only_predicted(cause: Cause) -> bool:
     """Return whether a possible fault is known only from the model, whose fix includes it."""
-    is_repaired = all(isinstance(fact, ModelFinding) and fact.remedy for fact in cited_facts(cause))
+    facts = list(cited_facts(cause))  # A hypothesis of the replica cites none.
+    is_repaired = bool(facts) and all(isinstance(fact, ModelFinding) and fact.remedy for fact in facts)
     return is_repaired and cause.doubtful and not cause.explained_by
 
 
