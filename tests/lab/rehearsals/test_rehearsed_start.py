@@ -5,6 +5,8 @@ import shutil
 import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 
@@ -19,6 +21,8 @@ from support.sites.collected_sites import (
 )
 from support.sites.generated_sites import Site
 from support.sites.routeros_repairs import write_short_membership
+from support.sites.switch_effect_sites import catalyst
+from support.sites.switch_effect_sites import write_site as write_switch_site
 
 pytestmark = [
     pytest.mark.lab,
@@ -88,3 +92,19 @@ def test_quorum_is_not_healthy_if_only_the_timing_of_the_lab_hides_a_missing_que
 
     assert result.runbook.trial.is_rehearsed
     assert result.need_states[0] == ("quorum", "broken", "broken")
+    assert result.scenario_may_hide_failure
+    assert AssumptionCode.NOT_SIMULATED in result.scenario_text()
+
+
+@pytest.mark.parametrize(("vlan", "is_written"), [(20, False), (1, True)])
+def test_scenario_of_a_failed_rollout_is_written_only_if_it_fails(tmp_path, vlan, is_written):
+    # The lab does not probe for duplicate addresses of the switches, but it shows a node in another VLAN.
+    changed = f"interface GigabitEthernet1/0/1\n switchport access vlan {vlan}\n"
+    duplicate = "interface Vlan20\n ip address 10.0.0.1 255.255.255.0\n"
+    old = write_switch_site(tmp_path / "old", catalyst())
+    new = write_switch_site(tmp_path / "new", catalyst() + changed + duplicate)
+    scenario = tmp_path / "rollout.scenario.yaml"
+
+    exit_code = execute(["rehearse", str(old), str(new), "--fencing=none", f"--write-scenario={scenario}"])
+
+    assert (exit_code, scenario.exists()) == (ExitCode.FAILED, is_written)

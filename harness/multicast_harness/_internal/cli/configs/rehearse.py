@@ -185,7 +185,7 @@ def command(
         progress.clear()
     report(result)
     for file in scenarios:
-        file.write(result)
+        _write_scenario(result, file)
     if steps_folder is not None:
         _write_steps(result, steps_folder)
     return result.exit_code
@@ -209,6 +209,14 @@ def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> li
 def _report_incomplete(path: Path | None, content: str) -> None:
     if path is not None:
         common.report_unwritten(path, content, "the rehearsal is incomplete")
+
+
+def _write_scenario(result: Rehearsal, file: ReportFile[Rehearsal]) -> None:
+    if result.outcome.recommended.is_rehearsed and result.scenario_may_hide_failure:
+        reason = "its expectations do not detect this failure; run mcast rehearse in CI instead"
+        common.report_unwritten(file.path, "scenario", reason)
+    else:
+        file.write(result)
 
 
 def _write_steps(result: Rehearsal, folder: Path) -> None:

@@ -11,6 +11,8 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.analysis.verdicts.crashes import describe_failed_start
 from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
+from multicast_harness._internal.analysis.verdicts.judge import judge_history, overall
+from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.changes.needs.assessment import NeedResult
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
@@ -20,6 +22,7 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
 from multicast_harness._internal.image_sources import ImageSource
+from multicast_harness._internal.plan.types.expected import ExpectQueries
 from multicast_harness._internal.replica.budget import OutOfTimeError
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.replica.site_replica import SOURCE
@@ -63,6 +66,16 @@ class ProcedureTrial:
     """Whether the ``error`` is a limit of this host or of the time, and not a problem of the steps."""
     assumptions: tuple[Assumption, ...] = ()
     """The assumptions of the lab, such as unverified defaults of the switches."""
+    history: History | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def fails_scenario(self) -> bool:
+        """Whether a run has violated an expectation of the scenario that a user can save."""
+        if self.history is None:
+            return False
+        # The expectation of queries serves only to record them, and is not saved.
+        saved = [each for each in self.history.plan.expectations if not isinstance(each, ExpectQueries)]
+        return overall(judge_history(self.history, saved)) is Status.FAILED
 
     @property
     def final_needs(self) -> dict[str, NeedResult]:
@@ -278,7 +291,9 @@ class Rehearser:
             reason = failed_start or observed_start.needs[QUORUM].reason
             return replace(trial, error=f"the replica is not healthy before the first step: {reason}")
         assumptions = (*load_assumptions(history, observed_start.slot.end_s), *_lab_assumptions(history))
-        observed_trial = replace(trial, results=results, is_rehearsed=True, assumptions=assumptions)
+        observed_trial = replace(
+            trial, results=results, is_rehearsed=True, assumptions=assumptions, history=history
+        )
         return self._with_unmet_needs(observed_trial)
 
     def _with_unmet_needs(self, trial: ProcedureTrial) -> ProcedureTrial:

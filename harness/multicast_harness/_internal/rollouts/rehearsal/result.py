@@ -28,6 +28,7 @@ from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.output import Kind, write_output_folder
 from multicast_harness._internal.replica.linux_states import Section
+from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.testing.scenario_data import dump_scenario
 from multicast_harness._internal.text import count, join_names
@@ -440,13 +441,24 @@ class Rehearsal:
             "advice": self.advice,
         }
 
+    @property
+    def scenario_may_hide_failure(self) -> bool:
+        """Whether the scenario contains a rollout that fails, but no run has shown that it fails too."""
+        runbook = self.procedure or self.runbook
+        is_faulty = not runbook.trial.is_safe or self.end_state.exit_code is ExitCode.FAILED
+        return is_faulty and not runbook.trial.fails_scenario
+
     def scenario_text(self) -> str:
         """Return the scenario of the safe procedure, or else of the rollout that fails."""
         runbook = self.procedure or self.runbook
         sections = dict(runbook.trial.scenario.sections)
         sections["scenario"] = f"A rollout in {count(len(runbook.steps), 'step')} keeps the cluster healthy"
+        listed = list(self.assumptions)
+        if self.scenario_may_hide_failure:
+            reason = f"this scenario may pass although the rehearsal has failed: {self.failure}"
+            listed.insert(0, AssumptionCode.NOT_SIMULATED.assumption(file=SOURCE, reason=reason))
         assumptions = []
-        for assumption in self.assumptions:
+        for assumption in listed:
             fields = assumption.as_data()
             assumptions.append({key: value for key, value in fields.items() if value})
         # The long sections come last, so that a reader finds the timeline and the expectations first.
