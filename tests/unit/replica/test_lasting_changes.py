@@ -334,6 +334,7 @@ def test_moved_node_gets_one_fix_for_its_address_and_its_file():
     assert commands(reset) == ["ip address add 10.0.0.11/24 dev eno1"]
     assert host.state.edited(reset.edits).files[COROSYNC].startswith(usual[COROSYNC])
     assert (reset.lasting.cited, reset.lasting.lines) == ((3,), ("address 10.0.0.11/24",))
+    assert "10.0.0.21" in reset.alternative
 
 
 def test_lasting_change_of_a_moved_address_includes_the_corrected_prefix_length():

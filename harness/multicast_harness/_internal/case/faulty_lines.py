@@ -8,6 +8,7 @@ from ..changes.change_check.config_version import VERSION_SETTING
 from ..changes.change_check.inputs.written_fix import with_commit
 from ..diagnosis.cause_types import Cause
 from ..emit.differences import apply_commands, parse_text
+from ..ingest.configs.read import Configuration
 from ..ingest.draft.progress import named_switches
 from ..ingest.load import Site
 from ..secrets import redact
@@ -50,9 +51,15 @@ def _patched_lines(patch: FilePatch, fix: ChosenFix) -> Iterator[str]:
 
 def _switch_lines(edit: SwitchCommands, site: Site) -> Iterator[str]:
     old = named_switches(site.switches)[edit.device]
-    new = parse_text(apply_commands(old, with_commit(old, edit.commands)).text, old)
-    remaining = {(new.ledger.subjects(line), line.text.strip()) for line in new.ledger.lines}
+    # Applying any commands also reformats some lines, such as VLAN lists. The fix does not correct these.
+    replaced = _lines_after(old, ()) - _lines_after(old, with_commit(old, edit.commands))
     for line in old.ledger.lines:
         subjects, text = old.ledger.subjects(line), line.text.strip()
-        if subjects and (subjects, text) not in remaining:
+        if subjects and (subjects, text) in replaced:
             yield f"`{redact(text)}` ({edit.device} {join_names(subjects)}, {edit.file}:{line.number})"
+
+
+def _lines_after(old: Configuration, commands: Sequence[str]) -> set[tuple[tuple[str, ...], str]]:
+    """Return the subjects and the text of each line that a configuration has after some commands."""
+    ledger = parse_text(apply_commands(old, commands).text, old).ledger
+    return {(ledger.subjects(line), line.text.strip()) for line in ledger.lines}

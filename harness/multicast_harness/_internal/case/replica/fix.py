@@ -167,6 +167,8 @@ def _notes(investigation: Investigation) -> Iterator[str]:
     for _, change in investigation.findings.corrections:
         if change.on_switch is not None and change.on_switch.about:
             yield change.on_switch.about
+        if change.alternative:
+            yield change.alternative
     if survivors := investigation.survivors:
         yield (
             f"{join_names(survivors)} reach each other only through connections that began before the fault; "

@@ -135,6 +135,8 @@ class DeviceChange:
     summary: str = ""
     """The effect of a repair as an imperative phrase, if the repair leaves the setting in place."""
     exemption: Exemption | None = None
+    alternative: str = ""
+    """Another repair that the user may prefer, which the report mentions in a note."""
 
 
 HostChange = tuple[str, DeviceChange]

@@ -92,7 +92,8 @@ def _moved(
         reset=replace(
             missing.reset,
             edits=tuple(dict.fromkeys(edits)),
-            instruction="; ".join((*instructions, alternative)),
+            instruction="; ".join(instructions),
+            alternative=alternative,
             summary=f"move {name} back to {old}, correct its {path} and restart its corosync",
             lasting=lasting,
         ),
