@@ -216,3 +216,42 @@ def test_switch_gets_a_querier_if_only_the_logs_show_that_it_needs_one():
 
     assert [edit.device for edit in change.edits] == ["sw1"]
     assert "ip igmp snooping vlan 20 querier" in change.switch_commands("sw1").commands
+
+
+def without_ring_address():
+    cards = json.loads(listings(3)["ip -j address show"])
+    cards[1]["addr_info"] = []
+    cards.append({"ifname": "lo", "flags": ["LOOPBACK", "UP", "LOWER_UP"], "mtu": 65536, "addr_info": []})
+    return dict.fromkeys(("ip -j address show", "ip -j -d -s -s link show"), json.dumps(cards))
+
+
+def test_node_without_its_ring_address_keeps_its_management_network():
+    diagnose({3: without_ring_address()})
+
+    assert ("SSH between nodes", "healthy", "healthy") in rehearse("old", "new", lab=False).need_states
+
+
+def test_profile_whose_dhcp_request_timed_out_becomes_static_and_is_activated():
+    path = "/etc/NetworkManager/system-connections/eth1.nmconnection"
+    profile = "[connection]\nid=eth1\ntype=ethernet\ninterface-name=eth1\n[ipv4]\naddress1=10.0.0.3/24\n"
+    management = profile.replace("eth1", "eth0").replace("10.0.0.3/24", "10.9.0.3/24,10.9.0.254")
+    outputs = without_ring_address() | {path.replace("eth1", "eth0"): f"{management}method=manual\n"}
+
+    diagnose({3: {collected_sites.INTERFACES: "", path: f"{profile}method=auto\n", **outputs}})
+
+    assert Path(f"new/n3{path}").read_text() == f"{profile}method=manual\n"
+    (step,) = predicted_steps()
+    assert any("connection up" in "\n".join(block.lines) for block in step.commands)
+
+
+def test_cause_cites_the_wrong_vlan_but_not_a_reformatted_vlan_list():
+    old = write_site(Path("old"), [(1, 2), (3,)])
+    text = "!Command: show running-config\nhostname nx1\nvlan 1,20,30\n"
+    for number, vlan in zip(NODES, (20, 20, 30), strict=True):
+        text += f"interface Ethernet1/{number}\n description n{number} eth1\n switchport access vlan {vlan}\n"
+    (old / "nx1.cfg").write_text(text)
+
+    cause = diagnose_case([old], lab=False).report.summary.cause
+
+    assert "nx1.cfg:12" in cause
+    assert "nx1.cfg:3" not in cause

@@ -8,6 +8,7 @@ from functools import lru_cache
 
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.topics.hosts.configured_state import deviations
+from multicast_harness._internal.diagnosis.topics.hosts.host_state import HostState
 from multicast_harness._internal.diagnosis.topics.hosts.identities import renamed_adapters
 from multicast_harness._internal.facts.hosts import Interface
 from multicast_harness._internal.health.observation import observe_present
@@ -65,9 +66,10 @@ def _has_output(site: Site) -> bool:
 def listing_of(host: str, interfaces: Iterable[Interface], site: Site) -> dict[str, Interface]:
     """Return the listed interfaces of one host by their names, including the alternative names."""
     listing: dict[str, Interface] = {}
-    for interface in interfaces:
-        if is_same_host(interface.where, host, site):
-            listing.update(dict.fromkeys((interface.name, *interface.altnames), interface))
+    listed = [interface for interface in interfaces if is_same_host(interface.where, host, site)]
+    # Several commands list each interface, and only some of them show its addresses.
+    for interface in HostState(host, listed).interfaces.values():
+        listing.update(dict.fromkeys((interface.name, *interface.altnames), interface))
     return listing
 
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.facts.hosts import Interface, Neighbour
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
+from multicast_harness._internal.ingest.configs.host_facts import depends_on_dhcp
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.host_inputs import RunningState, network_files
 from multicast_harness._internal.ingest.load import Site
@@ -14,6 +15,7 @@ from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.inactive_interfaces import inactive_interfaces
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.site.cluster import ClusterConfig
+from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.names import match_device_name
 from .assessment import Assessment
 from .catalogue import corosync_needs
@@ -60,7 +62,7 @@ def unusable_interfaces(host: Host, listing: Mapping[str, Interface], start: Sit
     """
     if host.configuration is None or host.configuration.platform is RUNNING_STATE:
         return frozenset()
-    unusable = set()
+    unusable = failed_profiles(host.device, listing)
     for name in inactive_interfaces(host.configuration, None):
         if name not in listing or not listing[name].is_working:
             unusable.add(name)
@@ -72,6 +74,18 @@ def unusable_interfaces(host: Host, listing: Mapping[str, Interface], start: Sit
         if is_unplugged and not is_explained:
             unusable.add(name)
     return frozenset(unusable)
+
+
+def failed_profiles(device: Device, listing: Mapping[str, Interface]) -> set[str]:
+    """Return the interfaces that NetworkManager has deactivated, because their DHCP request has timed out."""
+    failed = set()
+    for name, interface in listing.items():
+        if interface.addresses is None or not interface.is_working or not depends_on_dhcp(device, name):
+            continue
+        has_address = any(not address.startswith("fe80:") for address in interface.addresses)
+        if not has_address and not interface.master:
+            failed.add(name)
+    return failed
 
 
 def cards_without_carrier(site: Site) -> dict[str, list[str]]:

@@ -19,9 +19,19 @@ from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import HostCommands, ManualEdit
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from ..needs.running_state import failed_profiles, recorded_interfaces
 from . import network_edits as edits
 from .files import NoPatchError, PlannedFiles, unknown_lines
-from .network_settings import PRESENT, Argv, Key, Settings, editable_settings, inherited_mtu, wanted_settings
+from .network_settings import (
+    DHCP,
+    PRESENT,
+    Argv,
+    Key,
+    Settings,
+    editable_settings,
+    inherited_mtu,
+    wanted_settings,
+)
 
 _Proposals = Callable[[str], Iterable[str]]
 """A function that takes the text of a file, and returns edited versions of it."""
@@ -36,6 +46,11 @@ def patch_network(files: PlannedFiles, host: str, commands: Sequence[Argv], undo
     """
     wanted = wanted_settings(commands, undo)
     editor = _NetworkEditor(files, host)
+    for key, value in list(wanted.items()):
+        if key.name != "address" or not value:
+            continue
+        if key.interface in failed_profiles(editor.parsed.device, recorded_interfaces(host, files.site)):
+            wanted[key._replace(item=DHCP)] = ""  # The next timeout would remove the address again.
     before = editor.implicit_bridge_mtus()
     changed: Settings = {}
 
@@ -138,6 +153,8 @@ class _NetworkEditor:
         value = wanted[key]
         if key.name == "parent":
             return self._create_vlan(key.interface, value, wanted[Key(key.interface, "id")])
+        if key.item == DHCP:
+            return self._try(edits.without_dhcp, {key: ""})
         if key.name in {"address", "route"} and not value:
             word = key.item.split()[-1].partition("/")[0]
             return self._try(partial(edits.removals, word=word), {key: ""})

@@ -114,6 +114,12 @@ def prefix_edits(text: str, old: str, new: str) -> Iterator[str]:
     yield from replacements(text, str(before.ip), new)  # The file specifies no prefix length.
 
 
+def without_dhcp(text: str) -> Iterator[str]:
+    """Yield edits that may turn off the DHCP client of a NetworkManager profile."""
+    yield from replacements(text, "auto", "manual")
+    yield from replacements(text, "dhcp", "none")
+
+
 def removals(text: str, word: str) -> Iterator[str]:
     """Yield the text without each line that contains a word, and then also without the following line."""
     lines = text.split("\n")

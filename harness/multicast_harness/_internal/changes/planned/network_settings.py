@@ -30,6 +30,8 @@ _LINK_OPTIONS = ("mtu", "id", "master", *_BOND_OPTIONS, *BRIDGE_OPTIONS)
 _TITLES = {"mtu": "MTU", "id": "VLAN ID", "pvid": "untagged VLAN", "mode": "bond mode"}
 PRESENT = "yes"
 """The value of an address, a route or a tagged VLAN that exists."""
+DHCP = "dhcp"
+"""The address that stands for a DHCP client."""
 
 
 class Key(NamedTuple):
@@ -85,11 +87,17 @@ def _port_vlans(name: str, port: Port) -> Settings:
 def describe_settings(changed: Settings, host: str) -> str:
     """Return a clause that tells the user to make some changes, or "" if it would have to omit one."""
     interfaces: dict[tuple[str, str], list[str]] = {}
-    for key, value in changed.items():
-        if key.name not in _TITLES:
-            return ""
-        interfaces.setdefault((_TITLES[key.name], value), []).append(key.interface)
     clauses = []
+    for key, value in changed.items():
+        if key.item == DHCP:
+            clauses.append(
+                f"set `ipv4.method manual` for {key.interface} on {host}, because NetworkManager removes its "
+                "address when DHCP times out"
+            )
+        elif key.name in _TITLES:
+            interfaces.setdefault((_TITLES[key.name], value), []).append(key.interface)
+        else:
+            return ""
     for (title, value), names in interfaces.items():
         clauses.append(f"set the {title} of {join_names(sorted(names))} on {host} to {value}")
     return ", and ".join(clauses)

@@ -178,8 +178,11 @@ class Host:
 
     @property
     def has_unknown_address(self) -> bool:
-        """Whether an interface has a dynamic or masked address."""
-        texts = (text for found in self.tracer.interfaces.values() for text in found.addresses or ())
+        """Whether an active interface has a dynamic or masked address."""
+        texts: list[str] = []
+        for name, interface in self.tracer.interfaces.items():
+            if name not in self.down:
+                texts += interface.addresses or ()
         return any(text.startswith(("dhcp", "masked", "unknown")) for text in texts)
 
     def interface(self, name: str) -> ActiveInterface:

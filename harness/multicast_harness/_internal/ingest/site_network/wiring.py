@@ -152,7 +152,7 @@ class Wiring:
         for host in sorted(hosts, key=self._lacks_ring_address):
             for uplink in host.uplinks.values():
                 addresses = list(tagged_addresses(host, uplink))
-                if self._lacks_ring_address(host) and len(host.addresses) == 1:
+                if self._has_mistyped_address(host, hosts):
                     # The node's only address is mistyped, but its cable leads to the other nodes.
                     addresses = [(tag, IPv4Interface(self._nodes[host.name])) for tag, _ in addresses]
                 for card in self._loose_cards(host, uplink):
@@ -166,6 +166,17 @@ class Wiring:
                 self._feeders.add(cable.switch)
             cable = replace(assumed, vlan=cable.vlan)
         self.cables[card] = cable
+
+    def _has_mistyped_address(self, host: Host, hosts: Sequence[Host]) -> bool:
+        """Return whether a node's only address is neither its ring address nor in a subnet of its peers."""
+        if not self._lacks_ring_address(host) or len(host.addresses) != 1:
+            return False
+        subnet = host.addresses[0].value.network
+        for peer in hosts:
+            is_in_subnet = any(own.value.network == subnet for own in peer.addresses)
+            if is_in_subnet and peer.name in self._nodes and not self._lacks_ring_address(peer):
+                return False
+        return True
 
     def _lacks_ring_address(self, host: Host) -> bool:
         address = parse_ipv4(self._nodes.get(host.name, ""))
