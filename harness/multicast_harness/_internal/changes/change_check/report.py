@@ -452,7 +452,7 @@ class ChangeReport:
             state = f"{result.title} {verb} {result.health}: {result.reason}"
         if result.is_outage or need.before is None or not self.disables_link:
             return f"FAILED: {state}"
-        return f"FAILED: {state}; no node loses quorum, so --accept-degraded accepts this loss of redundancy"
+        return f"FAILED: {state}; if this loss of redundancy is intended, add --accept-degraded"
 
 
 def _loss_verdict(losses: Sequence[ConnectivityLoss], selectors: Sequence[str], correction: str) -> str:

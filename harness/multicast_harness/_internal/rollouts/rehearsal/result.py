@@ -234,7 +234,7 @@ class Rehearsal:
             text += f" ({final.cause})"
         is_lost_redundancy = not need.is_outage and need.name in trial.results[0].needs
         if is_lost_redundancy and self.end_state.disables_link:
-            text += "; --accept-degraded accepts this loss of redundancy"
+            text += "; if this loss of redundancy is intended, add --accept-degraded"
         return text
 
     def _onset(self, need: NeedResult) -> str:
