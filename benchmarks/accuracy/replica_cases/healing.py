@@ -17,6 +17,7 @@ _RECOVERY_S = 60
 _PROTECT_HOST = """
 mount --bind /proc/sys /proc/sys; mount --bind /proc/sys/net /proc/sys/net
 mount -o remount,bind,ro /proc/sys; mount -o remount,bind,ro /sys; mkdir /run/bin
+mount -t tmpfs tmpfs /var/backups
 """
 _SYSTEMCTL = """#!/bin/sh
 case "$*" in "restart corosync" | "restart corosync.service" | "start corosync") ;;
@@ -34,6 +35,8 @@ def _run(lab: Lab, device: str, commands: Sequence[str]) -> list[str]:
     if device not in lab.hosts:
         raise LabError(f"the lab has no device {device}")
     handles = []
+    if "( set -e" in commands:  # These are the lines of a script that edits a file.
+        commands = ["\n".join(commands)]
     for command in commands:
         output = lab.hosts[device].run(f"PATH=/run/bin:$PATH; {command}")
         handles += re.findall(r"# handle (\d+)", output)[-1:]
