@@ -17,10 +17,11 @@ from multicast_harness._internal.changes.needs.end_state.limits import root_time
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.emit.model import SWITCH_RESTART_S, Effect, Scope
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.replica.site_replica import SOURCE
-from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.port_trees import PortTree, port_tree
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.switch_effects import End, ends_of, switch_outages
 from ..procedures.ordering.transients import LINK_RESTART_S, spare_time_s
@@ -121,24 +122,31 @@ def _unconfirmed_trees(slot: Slot) -> Iterator[Assumption]:
     It withholds the pass if the whole cluster would lose quorum without that default.
     """
     for phase in slot.phases:
-        state = phase.state
-        for card in sorted(state.outage.cards):
-            cable = state.cables[card]
-            switch = state.switches.get(cable.switch)
-            if switch is None or not cable.port:
-                continue
-            tree = port_tree(switch.device, switch.group(cable.port), state.setting.vlans)
-            if not tree.may_block_longer:
-                continue
+        ports = list(_ports_with_unconfirmed_tree(phase.state))
+        if not ports:
+            continue
+        spare_s = math.inf if Assessment(phase.state).membership.quorate else _spare_s(slot)
+        for switch, tree in ports:
             behaviour = "detect edge ports" if tree.runs else "run no spanning tree"
             assumption = AssumptionCode.SWITCH_PORT.assumption(
                 file=switch.configuration.ledger.source,
                 reason=f"{switch.name} is assumed to {behaviour} by default, so its links return quickly",
             )
-            would_expire = _spare_s(slot) < 2 * tree.forward_delay_s
-            if would_expire and not Assessment(state).membership.quorate:
+            if spare_s < 2 * tree.forward_delay_s:
                 assumption = assumption.with_parameters(reversed_by="forward-delay")
             yield assumption
+
+
+def _ports_with_unconfirmed_tree(state: SiteState) -> Iterator[tuple[Switch, PortTree]]:
+    """Yield the switch and the settings of each restarting port that may block for longer than assumed."""
+    for card in sorted(state.outage.cards):
+        cable = state.cables[card]
+        switch = state.switches.get(cable.switch)
+        if switch is None or not cable.port:
+            continue
+        tree = port_tree(switch.device, switch.group(cable.port), state.setting.vlans)
+        if tree.may_block_longer:
+            yield switch, tree
 
 
 def _has_assumed_delay(slot: Slot) -> bool:

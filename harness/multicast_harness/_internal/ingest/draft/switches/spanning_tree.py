@@ -133,12 +133,16 @@ class TreeTranscriber:
     def _root_delay_s(self, own_delay_s: float) -> float:
         """Return the longest forward delay that may apply to a switch. An unknown root has the default."""
         delay_s = max(own_delay_s, self._longest_forward_delay_s)
-        if delay_s >= FORWARD_DELAY_S:
-            return delay_s
+        if delay_s < FORWARD_DELAY_S and self._has_unknown_switch:
+            return FORWARD_DELAY_S
+        return delay_s
+
+    @cached_property
+    def _has_unknown_switch(self) -> bool:
         known: list[tuple[str, str]] = []
         for switch, ports in self._site.connected.items():
             known += [(switch, port) for port in ports if port]
-        return FORWARD_DELAY_S if any(trunks_to_unknown_devices(self._site.index, known)) else delay_s
+        return any(trunks_to_unknown_devices(self._site.index, known))
 
     def _switch_keys(self, switch: str, trees: Sequence[PortTree], *, blocks_by_default: bool) -> _Entry:
         """Return the keys of ``stp``. A scenario has one set of timers, so the slowest port decides."""
