@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import diagnose_case, rehearse, write_fix
+from multicast_harness._internal.case.replica.scenario import omitted_rules
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.facts.hosts import ConfiguredInterface
 from multicast_harness._internal.ingest.load import load_site
@@ -55,6 +56,7 @@ def test_fix_opens_the_management_ports_only_for_the_peers(tmp_path, texts, is_v
     old = write_site(tmp_path / "old", SPLIT, {3: texts})
     case = diagnose_case([old], lab=False)
     assert case.report.fix.is_verified is is_verified
+    assert not list(omitted_rules(case.fix))
     assert unmet_needs(case, old) == []
     assert all("10.9.0.1" in line for line in added_lines(case) if "tcp" in line)
 
@@ -69,6 +71,7 @@ def test_fix_of_a_proxmox_firewall_restores_all_needs(tmp_path, file):
     case = diagnose_case([old], lab=False)
     assert unmet_needs(case, old) == []
     assert {line.split()[-1] for line in added_lines(case)} == {"5405", "22", "8006"}
+    assert {entry.code for entry in omitted_rules(case.fix)} == {"not-simulated"}
 
 
 def test_fix_is_not_verified_if_a_separate_rule_blocks_ssh(tmp_path):

@@ -11,6 +11,7 @@ from pathlib import Path
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.netns.workloads.paths import Path as TrafficPath
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.request import RunRequest
@@ -24,7 +25,7 @@ from multicast_harness._internal.replica.injection import Injections
 from multicast_harness._internal.replica.investigation import Investigation
 from multicast_harness._internal.replica.kernel_state.model import DeviceChange, HostChange
 from multicast_harness._internal.replica.linux_states import LinuxStates, Section
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.site_replica import SOURCE, plan_of
 from multicast_harness._internal.site.changes import AddressRemoval, HostCommands, SwitchCommands
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.site.names import match_device_name
@@ -64,12 +65,22 @@ def replica_scenario_text(
         sections = _restored_fault(investigation, report, fix)
     if fencing and CLUSTER in sections["traffic"]:
         sections["traffic"][CLUSTER]["fencing"] = dict(fencing)
-    sections["assumptions"] = [_without_empty(entry.as_data()) for entry in investigation.assumptions]
+    assumptions = (*omitted_rules(fix), *investigation.assumptions)
+    sections["assumptions"] = [_without_empty(entry.as_data()) for entry in assumptions]
     # The long sections come last, so that the reader sees the fault and the fix first.
     bulk = {}
     for key in _BULK_KEYS:
         bulk[key] = sections.pop(key)
     return "\n".join([MARK, dump_scenario(sections), _BULK, dump_scenario(_without_empty(bulk))])
+
+
+def omitted_rules(fix: ChosenFix) -> Iterator[Assumption]:
+    """Yield an assumption for each part of a fix that adds rules to a file, without a command for a lab."""
+    for part in fix.parts:
+        edits = [edit for edit in part.fix.change.edits if isinstance(edit, HostCommands)]
+        if any(edit.lasting and not edit.commands for edit in edits):
+            reason = f"the scenario omits this part of the fix, which mcast rehearse tests: {part.fix.text}"
+            yield AssumptionCode.NOT_SIMULATED.assumption(file=SOURCE, reason=reason)
 
 
 def _removes_injection(fix: ChosenFix, injections: Injections) -> bool:
