@@ -34,8 +34,8 @@ def tools(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", f"{folder}:/usr/bin:/bin")
 
 
-def add(release):
-    path = cache.folder() / f"{release}{cache.MARK}" / "linux"
+def add(release, mark=cache.MARK):
+    path = cache.folder() / f"{release}{mark}" / "linux"
     path.parent.mkdir(parents=True)
     path.write_text("", encoding="ascii")
     return path
@@ -49,6 +49,20 @@ def test_newest_kernel_is_selected_and_listed_first(capsys):
         f"6.12.1{cache.MARK}  {newest}",
         f"6.1.9{cache.MARK}  {older}",
     ]
+
+
+def test_kernel_of_previous_release_is_used_until_a_current_kernel_exists():
+    previous = add("6.12.1", cache.PREVIOUS_MARK)
+    assert cache.find() == previous
+    current = add("6.1.9")
+    assert (cache.find(), cache.find("6.12")) == (current, previous)
+
+
+def test_new_feature_rejects_only_kernel_of_previous_release():
+    cache.require_current(f"6.1.9{cache.MARK}", "init")
+    with pytest.raises(HostError) as caught:
+        cache.require_current(f"6.1.9{cache.PREVIOUS_MARK}", "init")
+    assert cache.BUILD in caught.value.cure
 
 
 def test_missing_kernel_error_includes_hint(capsys):

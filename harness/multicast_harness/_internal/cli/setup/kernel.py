@@ -68,4 +68,6 @@ def show() -> ExitCode:
         return ExitCode.NOTHING
     for kernel in found:
         click.echo(f"{kernel.release}  {kernel.path}")
+    if not cache.is_current(found[0].release):
+        click.echo(f'note: nodes with "init" need a newer kernel; build it with: {cache.BUILD}', err=True)
     return ExitCode.PASSED

@@ -21,6 +21,7 @@ from . import (
     cache,
     determinism_patches,
     link_patches,
+    ownership_patches,
     polling_patches,
     portability_patches,
     snapshot_patches,
@@ -36,6 +37,7 @@ CHANGES = (
     *snapshot_patches.CHANGES,
     *speed_patches.CHANGES,
     *link_patches.CHANGES,
+    *ownership_patches.CHANGES,
     *portability_patches.CHANGES,
 )
 SOURCES = Path("/usr/src")

@@ -13,12 +13,14 @@ from multicast_harness._internal.errors import HostError
 from .support import require_supported_host
 
 BUILD = "mcast kernel build"
-MARK = "-mcast8"
+MARK = "-mcast9"
 """The suffix that the harness appends to the release string of the kernels it builds.
 
-The number in the suffix is the version of the patches and configuration. Kernels with a different suffix are
+The number in the suffix is the version of the patches and configuration. Kernels with an unknown suffix are
 ignored.
 """
+PREVIOUS_MARK = "-mcast8"
+"""The suffix of the kernels of release 0.10.0, which lack cgroups and ``ownership_patches``."""
 _DIGITS = re.compile(r"\d+")
 
 
@@ -41,9 +43,23 @@ def folder() -> Path:
 
 
 def kernels() -> tuple[Kernel, ...]:
-    """Return the cached kernels, newest first."""
-    found = (Kernel(release=path.parent.name, path=path) for path in folder().glob(f"*{MARK}/linux"))
-    return tuple(sorted(found, key=lambda kernel: kernel.age, reverse=True))
+    """Return the cached kernels, newest first. Kernels with the current patches precede all others."""
+    ordered = []
+    for mark in (MARK, PREVIOUS_MARK):
+        found = (Kernel(release=path.parent.name, path=path) for path in folder().glob(f"*{mark}/linux"))
+        ordered += sorted(found, key=lambda kernel: kernel.age, reverse=True)
+    return tuple(ordered)
+
+
+def is_current(kernel_release: str) -> bool:
+    """Return whether a kernel has the patches and configuration of this release of the harness."""
+    return kernel_release.endswith(MARK)
+
+
+def require_current(kernel_release: str, feature: str) -> None:
+    """Raise HostError unless a kernel has the current patches and configuration, which ``feature`` needs."""
+    if not is_current(kernel_release):
+        raise HostError(f"the kernel {kernel_release} is too old for {feature}", f"run {BUILD}")
 
 
 @cache
