@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from pathlib import Path
 
-SYNTAX = "debian:RELEASE[,PACKAGE...], folder:DIR, archive:FILE or registry:REFERENCE"
+SYNTAX = "debian:RELEASE[+installed][,PACKAGE...], folder:DIR, archive:FILE or registry:REFERENCE"
+_INSTALLED = "+installed"
 _RELEASE = re.compile(r"[a-z]+")
 _PACKAGE = re.compile(r"[a-z0-9][a-z0-9+.-]+(=[A-Za-z0-9+.:~-]+)?")
 """A package name as in section 5.6.1 of the Debian Policy, with an optional version."""
@@ -33,6 +34,8 @@ class ImageSource:
     kind: SourceKind
     location: str
     packages: tuple[str, ...] = ()
+    installed: bool = False
+    """Whether the installation scripts of the Debian packages run."""
 
     def __post_init__(self) -> None:
         if not self.location or "\0" in self.location:
@@ -47,12 +50,15 @@ class ImageSource:
             )
         if self.packages and self.kind is not SourceKind.DEBIAN:
             raise ValueError('"packages" applies only to a "debian" image')
+        if self.installed and self.kind is not SourceKind.DEBIAN:
+            raise ValueError('"installed" applies only to a "debian" image')
         for package in self.packages:
             if not _PACKAGE.fullmatch(package):
                 raise ValueError(f'"{package}" is not a Debian package; use NAME or NAME=VERSION')
 
     def __str__(self) -> str:
-        return ",".join((f"{self.kind}:{self.location}", *self.packages))
+        suffix = _INSTALLED if self.installed else ""
+        return ",".join((f"{self.kind}:{self.location}{suffix}", *self.packages))
 
     @property
     def is_local(self) -> bool:
@@ -73,7 +79,12 @@ def parse_source(text: str) -> ImageSource:
         kind = SourceKind(prefix)
     except ValueError:
         raise ValueError(f"the kind of image is missing or unknown; use {SYNTAX}") from None
-    packages: list[str] = []
-    if kind is SourceKind.DEBIAN:
-        location, *packages = location.split(",")
-    return ImageSource(kind=kind, location=location, packages=tuple(packages))
+    if kind is not SourceKind.DEBIAN:
+        return ImageSource(kind=kind, location=location)
+    release, *packages = location.split(",")
+    return ImageSource(
+        kind=kind,
+        location=release.removesuffix(_INSTALLED),
+        packages=tuple(packages),
+        installed=release.endswith(_INSTALLED),
+    )

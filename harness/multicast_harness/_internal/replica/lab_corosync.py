@@ -89,6 +89,8 @@ def with_image(
     definition: dict[str, object] = {image.kind.value: image.location}
     if image.packages:
         definition["packages"] = list(image.packages)
+    if image.installed:
+        definition["installed"] = True
     entries = dict(sections["network"]["nodes"])
     for name in nodes:
         entries[name] = {**entries[name], "image": _IMAGE_NAME}

@@ -1,6 +1,6 @@
 """Create a root file system from Debian packages with mmdebstrap.
 
-The packages are only extracted. Their maintainer scripts do not run, so no privileges are needed.
+Unless the source is ``installed``, the packages are only extracted, which needs no privileges.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import shutil
 from pathlib import Path
 
 from multicast_harness._internal.image_sources import ImageSource
-from . import trees
+from . import attributes, installation, trees
 from .prepared import PreparedImage
 from .workspace import Workspace, require_tools
 
@@ -30,19 +30,28 @@ _HOST_FILES = ("etc/hostname", "etc/resolv.conf", "etc/apt/sources.list")
 
 
 def bootstrap(source: ImageSource, workspace: Workspace) -> PreparedImage:
-    """Download and extract the packages of a Debian release."""
+    """Download the packages of a Debian release, and extract or install them."""
     require_tools("mmdebstrap")
-    mode = "root" if os.geteuid() == 0 else "chrootless"
     packages = ",".join((*_BASE_PACKAGES, *source.packages))
+    selection = (f"--include={packages}", source.location)
     root = workspace.root
-    command = ["mmdebstrap", "--variant=extract", f"--mode={mode}", f"--include={packages}"]
-    # As root, mmdebstrap would mount /dev/shm, /proc and /sys, and an interruption would leave them mounted.
-    command.append("--skip=chroot/mount")
-    command += [source.location, str(root), *_mirrors(workspace)]
     workspace.bundle.mkdir()
-    workspace.run("downloading and extracting the packages", command, output=root)
+    if source.installed:
+        intended = installation.install(selection, _mirrors(workspace), workspace)
+    else:
+        _extract(selection, workspace)
+        intended = attributes.read_tree(root)
     _complete(root)
-    return PreparedImage(root=root, digest=trees.content_digest(root))
+    recorded = attributes.record(root, intended)
+    return PreparedImage(root=root, digest=trees.content_digest(root, recorded))
+
+
+def _extract(selection: tuple[str, ...], workspace: Workspace) -> None:
+    mode = "root" if os.geteuid() == 0 else "chrootless"
+    # As root, mmdebstrap would mount /dev/shm, /proc and /sys, and an interruption would leave them mounted.
+    command = ["mmdebstrap", "--variant=extract", f"--mode={mode}", "--skip=chroot/mount"]
+    command += [*selection, str(workspace.root), *_mirrors(workspace)]
+    workspace.run("downloading and extracting the packages", command, output=workspace.root)
 
 
 def _mirrors(workspace: Workspace) -> list[str]:

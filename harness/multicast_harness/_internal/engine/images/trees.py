@@ -1,4 +1,4 @@
-"""List, hash and delete root file systems. No function follows a symbolic link inside them."""
+"""List, hash and delete root file systems. No function follows a symbolic link out of them."""
 
 from __future__ import annotations
 
@@ -8,11 +8,13 @@ import os
 import shutil
 import stat
 from collections.abc import Iterable, Iterator
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 KERNEL_FOLDERS = ("dev", "proc", "sys")
 """The top-level folders that a lab provides, and that may be mount points in a user's folder."""
+_MAX_LINKS = 40
+"""The number of symbolic links that Linux follows in one path (path_resolution(7))."""
 
 
 class Entry(NamedTuple):
@@ -48,6 +50,30 @@ def walk(root: Path, excluded: tuple[str, ...] = ()) -> Iterator[Entry]:
                 pending.append(f"{name}/")
 
 
+def resolve(root: Path, path: PurePosixPath) -> Path | None:
+    """Return the host's path for a path in an image, or None if its symbolic links form a loop."""
+    current, remaining, links = root, list(path.parts), 0
+    while remaining and links <= _MAX_LINKS:
+        part = remaining.pop(0)
+        if part.startswith("/"):
+            current = root
+        elif part == "..":
+            current = root if current == root else current.parent
+        elif os.path.islink(current / part):  # noqa: PTH114  must not raise
+            remaining[:0] = (current / part).readlink().parts
+            links += 1
+        else:
+            current /= part
+    return None if remaining else current
+
+
+def owner_in_lab(status: os.stat_result) -> tuple[int, int]:
+    """Return the user and group of a file. The current user is root in a lab."""
+    uid = 0 if status.st_uid == os.geteuid() else status.st_uid
+    gid = 0 if status.st_gid == os.getegid() else status.st_gid
+    return uid, gid
+
+
 def fingerprint(entries: Iterable[Entry]) -> str:
     """Return a value that changes whenever one of the entries changes, without reading the files."""
     digest = hashlib.sha256()
@@ -67,10 +93,7 @@ def content_digest(root: Path, settings: bytes = b"") -> str:
         elif stat.S_ISREG(status.st_mode):
             with Path(path).open("rb") as file:
                 content = hashlib.file_digest(file, "sha256").hexdigest()
-        # The current user is root in a lab.
-        uid = 0 if status.st_uid == os.geteuid() else status.st_uid
-        gid = 0 if status.st_gid == os.getegid() else status.st_gid
-        digest.update(ascii((name, status.st_mode, uid, gid, content)).encode())
+        digest.update(ascii((name, status.st_mode, *owner_in_lab(status), content)).encode())
     return f"sha256:{digest.hexdigest()}"
 
 

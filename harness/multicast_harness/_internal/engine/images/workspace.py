@@ -56,10 +56,13 @@ class Workspace:
         """The place for the root file system."""
         return self.bundle / "rootfs"
 
-    def run(self, activity: str, command: Sequence[str], *, output: Path | None = None) -> bytes:
+    def run(
+        self, activity: str, command: Sequence[str], *, output: Path | None = None, tool: str = ""
+    ) -> bytes:
         """Run a tool in the folder and return its standard output. The size limit applies to ``output``.
 
-        Raises ImageError if the tool fails, and OSError if the disk is full.
+        ``tool`` names the tool if the command starts with a wrapper. Raises ImageError if the tool fails, and
+        OSError if the disk is full.
         """
         self.on_progress(activity)
         with subprocess.Popen(  # noqa: S603  without a shell
@@ -81,7 +84,7 @@ class Workspace:
                 process.wait()
                 raise
         if process.returncode:
-            raise _tool_error(command[0], stderr.decode(errors="replace"))
+            raise _tool_error(tool or command[0], stderr.decode(errors="replace"))
         return stdout
 
     def _wait(

@@ -16,12 +16,10 @@ from multicast_harness._internal.plan.types.programs import PlanProgram
 from multicast_harness._internal.plan.workloads.images import ownership_assumptions
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.site.cluster import Transport
+from ..images import trees
 from ..images.prepared import PreparedImage
 from .container_limits import container_assumptions, planned_uses
 from .events import Listener, PhaseEntered
-
-_MAX_LINKS = 40
-"""The number of symbolic links that Linux follows in one path (path_resolution(7))."""
 
 
 def prepare_images(
@@ -125,16 +123,5 @@ def _has_program(image: PreparedImage, command: str, search_path: str) -> bool:
 
 def _is_file(root: Path, path: PurePosixPath) -> bool:
     """Return whether a path is a file in an image, whose symbolic links are relative to ``root``."""
-    current, remaining, links = root, list(path.parts), 0
-    while remaining and links <= _MAX_LINKS:
-        part = remaining.pop(0)
-        if part.startswith("/"):
-            current = root
-        elif part == "..":
-            current = root if current == root else current.parent
-        elif os.path.islink(current / part):  # noqa: PTH114  must not raise
-            remaining[:0] = (current / part).readlink().parts
-            links += 1
-        else:
-            current /= part
-    return not remaining and os.path.isfile(current)  # noqa: PTH113  must not raise
+    resolved = trees.resolve(root, path)
+    return resolved is not None and os.path.isfile(resolved)  # noqa: PTH113  must not raise

@@ -14,6 +14,7 @@ class Image(Strict):
 
     debian: str | None = Field(None, description="The name of a Debian release, such as trixie.")
     packages: Texts = Field((), description="The packages to add to the Debian release.")
+    installed: bool = Field(False, description="Run the installation scripts of the Debian packages.")
     folder: str | None = Field(None, description="A folder with a root file system or an OCI layout.")
     archive: str | None = Field(None, description="An archive from docker save, or in OCI format.")
     registry: str | None = Field(None, description="A reference to an image in a container registry.")
@@ -23,7 +24,8 @@ class Image(Strict):
         kinds = [kind for kind in SourceKind if getattr(self, kind) is not None]
         if len(kinds) != 1:
             raise ValueError(f"an image must have exactly one source; use one of: {', '.join(SourceKind)}")
-        return ImageSource(kind=kinds[0], location=getattr(self, kinds[0]), packages=self.packages)
+        location = getattr(self, kinds[0])
+        return ImageSource(kind=kinds[0], location=location, packages=self.packages, installed=self.installed)
 
     @model_validator(mode="after")
     def _has_valid_source(self) -> Self:
