@@ -7,7 +7,8 @@ symptom:
   - unicast is also lost between the same hosts
 about: >-
   From 60 s onwards, all frames from sw1 to sw2 are lost, although the link stays up. The only difference from a
-  snooping fault is that unicast is lost between the same nodes as multicast.
+  snooping fault is that unicast is lost between the same nodes as multicast. Within a minute, unicast also stops in
+  the other direction, because the hosts' ARP requests are no longer answered.
 speed: 100
 duration: 120s
 topology: {use: two-switches, nodes: 4, profile: juniper-ex}
@@ -25,7 +26,9 @@ variants:
     about: The fault persists, and the nodes on sw2 receive neither unicast nor multicast from the nodes on sw1.
     expect:
       - {deliver: omping, after: silent + 5s, result: {matrix: {n1: n3, n2: all, n3: n1, n4: all}}}
-      - {deliver: omping, by: unicast, after: silent + 5s, result: {matrix: {n1: n3, n2: all, n3: n1, n4: all}}}
+      - {deliver: omping, by: unicast, senders: [n1, n3], to: [n2, n4], after: silent + 5s, result: none}
+      - {deliver: omping, by: unicast, senders: [n1, n3], to: [n1, n3], after: silent + 5s, result: all}
+      - {deliver: omping, by: unicast, senders: [n2, n4], to: [n2, n4], after: silent + 5s, result: all}
   cable-replaced:
     role: fix
     about: The cable is replaced at 80 s, and unicast and multicast recover within 5 s.

@@ -1,8 +1,13 @@
-"""Plain nodes use the kernel's ARP and neighbour discovery if another host can affect their paths."""
+"""Plain nodes use the kernel's ARP and neighbour discovery."""
 
 import pytest
 from multicast_harness import open_lab, run_scenario
 from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.request import RunRequest
+
+from support.scenarios.predicted import plan_of
+from support.scenarios.swapped_cables import two_networks
 
 pytestmark = pytest.mark.lab
 
@@ -44,22 +49,20 @@ expect:
   - {cluster: ring, at: 88s, ring: whole}
 """
 MESH = """\
-scenario: Two plain nodes and a third host
+scenario: Two plain nodes
 source: a test
-speed: 50
+speed: {speed}
 network:
   switches: {{sw: {{count: 2, profile: class-d}}}}
   links: chain
   nodes:
     n: {{count: 2, on: [sw1, sw2]}}
-    other: {{on: sw1{linux}}}
 traffic: {{mesh: {{mesh: n, group: "{group}", interval: 1s}}}}
 timeline: [{{at: 5s, silence: {{from: sw1, to: sw2}}}}]
 expect:
   - {{deliver: mesh, by: unicast, senders: n2, to: n1, until: 4s, result: all}}
   - {{deliver: mesh, by: unicast, senders: n2, to: n1, from: 70s, until: 75s, result: {result}}}
 """
-LINUX = ", linux: {commands: [ip link set lo up]}"
 
 
 def write(folder, text):
@@ -77,25 +80,51 @@ def test_plain_nodes_find_a_new_path_through_linux_bridges(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("linux", "group", "result", "causes"),
+    ("speed", "group", "result", "causes"),
     [
-        (LINUX, "239.192.0.1", "none", []),
-        (LINUX, "ff15::1", "none", []),
-        ("", "239.192.0.1", "all", ["one-way-loss"]),
+        (50, "239.192.0.1", "none", []),
+        (50, "ff15::1", "none", []),
+        (101, "239.192.0.1", "all", ["one-way-loss"]),
     ],
 )
 def test_one_way_loss_stops_the_other_direction_unless_entries_are_permanent(
-    tmp_path, linux, group, result, causes
+    tmp_path, speed, group, result, causes
 ):
-    text = MESH.format(linux=linux, group=group, result=result)
+    text = MESH.format(speed=speed, group=group, result=result)
     outcome = run_scenario(write(tmp_path, text), backend="netns", folder=tmp_path)
 
     assert outcome.status is Status.PASSED
     assert [item.parameter("cause") for item in outcome.assumptions] == causes
 
 
+def test_cluster_with_swapped_cables_depends_on_the_unused_network(tmp_path):
+    outcome = run_scenario(write(tmp_path, two_networks("swb", "swa")), backend="netns", folder=tmp_path)
+
+    assert outcome.status is Status.FAILED
+
+
+@pytest.mark.parametrize("model_leads", [False, True])
+def test_comparison_omits_the_assumption_that_the_lab_has_tested(tmp_path, model_leads):
+    text = MESH.format(speed=50, group="239.192.0.1", result="none")
+    text = text.replace("senders: n2, to: n1", "senders: n1, to: n2")
+    request = RunRequest(
+        plan=plan_of(tmp_path, text),
+        backend="netns",
+        parent=tmp_path,
+        compare="model",
+        compare_leads=model_leads,
+    )
+    with Pool() as pool:
+        pool.submit("compared", request)
+        outcome = pool.wait("compared")
+
+    assert outcome.status is Status.PASSED
+    assert outcome.comparison.passes
+    assert not outcome.assumptions
+
+
 def test_lab_of_a_test_has_no_permanent_entries(tmp_path):
-    path = write(tmp_path, MESH.format(linux="", group="239.192.0.1", result="all"))
+    path = write(tmp_path, MESH.format(speed=1, group="239.192.0.1", result="all"))
     with open_lab(path, backend="netns", folder=tmp_path / "runs") as lab:
         assert not lab.nodes["n1"].run("ip", "neighbour", "show", "nud", "permanent").stdout
         assert not [item for item in lab.assumptions if item.parameter("cause")]

@@ -6,11 +6,13 @@ import pytest
 from multicast_harness._internal.analysis.observations.model import Started
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.plan.neighbours import resolves_neighbours
 from multicast_harness._internal.scenario.loader import load
 
 from support.scenarios.predicted import plan_of, records_of
+from support.scenarios.swapped_cables import two_networks
 
 SCENARIO = """\
 scenario: Unicast between two switches
@@ -50,7 +52,7 @@ def plan_with(folder, **changes):
     return plan_of(folder, SCENARIO.format(**values | changes))
 
 
-def causes(plan, backend):
+def causes(plan, backend, *, is_recorded=True):
     """Return the causes that each verdict lists. They do not depend on the deliveries of a run."""
     started = Started(
         scenario=str(plan.file),
@@ -62,6 +64,7 @@ def causes(plan, backend):
         version="",
         wall_clock="",
         plan_digest="",
+        resolves_neighbours=(backend != "model" and resolves_neighbours(plan)) if is_recorded else None,
     )
     hosts = tuple(replace(host, firewall=()) for host in plan.hosts)
     records = records_of(replace(plan, actions=(), hosts=hosts))
@@ -89,12 +92,23 @@ def causes(plan, backend):
         ("{at: 10s, partition: n1}", []),
     ],
 )
-@pytest.mark.parametrize("backend", ["model", "netns"])
-def test_only_unicast_after_a_relevant_step_lists_the_assumption(tmp_path, steps, expected, backend):
+def test_only_unicast_after_a_relevant_step_lists_the_assumption(tmp_path, steps, expected):
     plan = plan_with(tmp_path, steps=steps)
 
-    assert not resolves_neighbours(plan)
-    assert causes(plan, backend) == [expected, [], []]
+    assert causes(plan, "model") == [expected, [], []]
+    assert causes(plan, "netns", is_recorded=False) == [expected, [], []]
+    assert causes(plan, "netns") == [[], [], []]
+
+
+@pytest.mark.parametrize("transport", ["knet", "udpu", "udp"])
+@pytest.mark.parametrize(
+    ("cables", "expected"), [(("swb", "swa"), ["other-interface"]), (("swa", "swb"), [])]
+)
+def test_prediction_with_swapped_cables_is_unverified(tmp_path, transport, cables, expected):
+    outcome = predict(plan_of(tmp_path, two_networks(*cables, transport))).outcome
+
+    listed = [item for item in outcome.assumptions if item.code is AssumptionCode.PERMANENT_NEIGHBOURS]
+    assert [item.parameter("cause") for item in listed] == expected
 
 
 @pytest.mark.parametrize(("snooping", "expected"), [("on", ["ipv6-multicast"]), ("off", [])])
@@ -113,11 +127,10 @@ def test_ipv6_unicast_depends_on_mld_snooping(tmp_path, snooping, expected):
         {"steps": "{at: 10s, linux: {node: other, commands: [ip link set lo up]}}"},
     ],
 )
-def test_unknown_behaviour_of_any_host_makes_all_hosts_resolve(tmp_path, changes):
+def test_earlier_releases_resolved_neighbours_if_a_host_had_unknown_behaviour(tmp_path, changes):
     plan = plan_with(tmp_path, **changes)
 
-    assert resolves_neighbours(plan)
-    assert causes(plan, "netns") == [[], [], []]
+    assert causes(plan, "netns", is_recorded=False) == [[], [], []]
 
 
 @pytest.mark.parametrize(("count", "speed"), [(17, 1.0), (2, 200.0)])

@@ -8,15 +8,16 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
-from itertools import combinations
+from itertools import combinations, product
 
 from ..assumptions import AssumptionCode
 from ..net.protocols.dialect import Dialect
-from .neighbours import has_unknown_behaviour, unicast_traffic
+from .neighbours import has_unknown_behaviour, multicast_clusters, unicast_traffic
+from .topology.next_hops import Routes
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.devices import HostCommand
 from .types.impairment import FrameKind
-from .types.model import ActionKind, End, ImpairedEnd, Plan, PlanHost
+from .types.model import ActionKind, Cast, End, ImpairedEnd, Plan, PlanHost
 from .types.multicast_paths import find_domains
 
 _PROBES_S = 2.0
@@ -36,6 +37,8 @@ _REASONS = {
     "vxlan": "real hosts lose unicast if the VXLAN's multicast group does not carry their requests",
     "arp-flux": "a real node answers for all of its addresses on each interface in a broadcast domain, which "
     "decides where its filters receive the packets",
+    "other-interface": "a real node answers for all of its addresses on each interface, so unicast can reach "
+    "it on another network than the addressed interface is connected to",
     "unplanned": "hosts, programs or ports in this lab can change a path or an address",
 }
 _PERMANENT = "permanent neighbour entries replace ARP and neighbour discovery, but "
@@ -54,6 +57,7 @@ class _Cause:
 def neighbour_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
     """Yield one assumption for the first occurrence of each cause, if the plan has unicast traffic."""
     yield from _filtered_tokens(plan)
+    yield from _other_interfaces(plan)
     versions = unicast_traffic(plan)
     if not versions:
         return
@@ -80,10 +84,49 @@ def _filtered_tokens(plan: Plan) -> Iterator[ConditionalAssumption]:
 
     The token of such a cluster is unicast. A lab always resolves its addresses, but the model does not.
     """
-    for tool in plan.tools:
-        if tool.program == "corosync" and tool.version == 6 and not tool.unicasts and _has_filters(plan):
+    for tool in multicast_clusters(plan):
+        if tool.version == 6 and _has_filters(plan):
             assumption = _permanent(plan, _Cause("ipv6-multicast"), (tool.name,))
             yield replace(assumption, condition=AssumptionCondition.PREDICTED)
+
+
+def _other_interfaces(plan: Plan) -> Iterator[ConditionalAssumption]:
+    """Yield an assumption for each traffic entry whose ARP requests reach only the wrong interface of a node.
+
+    Swapped cables have this effect. IPv6 is not affected, because an interface answers only for itself.
+    """
+    if not any(host.node for host in plan.nodes):
+        return
+    routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
+    domains = find_domains((host.switch for host in plan.hosts), plan.links)
+
+    def is_misdirected(sender: PlanHost, target: PlanHost) -> bool:
+        if sender.owner == target.owner:
+            return False
+        domain = domains[plan.host(routes.interface(sender, target.address)).switch]
+        if target.switch in domain or routes.lacks_gateway(sender, target):
+            return False
+        return any(other.switch in domain for other in plan.interfaces_of(target.name))
+
+    unicast = unicast_traffic(plan)
+    for name, interfaces in _ipv4_endpoints(plan):
+        hosts = [plan.host(interface) for interface in interfaces]
+        targets = [host for host in hosts if len(plan.interfaces_of(host.name)) > 1]
+        if any(is_misdirected(sender, target) for sender, target in product(hosts, targets)):
+            found = _permanent(plan, _Cause("other-interface"), (name,))
+            yield found if name in unicast else replace(found, condition=AssumptionCondition.PREDICTED)
+
+
+def _ipv4_endpoints(plan: Plan) -> Iterator[tuple[str, set[str]]]:
+    """Yield each traffic entry that sends IPv4 unicast, with the interfaces whose addresses it uses."""
+    for stream in plan.streams:
+        if stream.cast is Cast.UNICAST and stream.group.version == 4:
+            yield stream.name, {*stream.senders, *stream.receivers}
+    for tool in plan.tools:
+        if tool.version == 4 and tool.program == "corosync":
+            yield tool.name, {*(interface for interface, _ in tool.ports), *tool.helpers}
+        elif tool.version == 4 and tool.unicasts:
+            yield tool.name, set(tool.parties)
 
 
 def with_unplanned_steps(plan: Plan) -> Plan:

@@ -1,6 +1,6 @@
 """Decide whether a lab's hosts resolve their neighbours, or use permanent neighbour entries.
 
-The lab and the selection of assumptions both call ``resolves_neighbours``, so they cannot disagree. They call
+The lab and the first record of its run both call ``resolves_neighbours``, so they cannot disagree. They call
 it with the plan that runs, because the speed can change after planning.
 """
 
@@ -13,6 +13,7 @@ from .topology.next_hops import NextHops
 from .types.conditional import AssumptionCondition
 from .types.implementations import Made
 from .types.model import Cast, Plan, PlanHost
+from .types.tools import PlanTool
 
 MAX_LEARNED_ENTRIES = 256
 """The number of neighbour entries that one lab may learn, which is enough for a mesh of 16 nodes.
@@ -29,13 +30,33 @@ _AVOIDABLE = frozenset({AssumptionCondition.PERMANENT_NEIGHBOURS, AssumptionCond
 def resolves_neighbours(plan: Plan) -> bool:
     """Return whether all hosts of a lab use ARP and neighbour discovery for the hosts on their network.
 
-    Otherwise, only the hosts with Linux state and their peers do. Built-in traffic on a network that the
-    planner fully knows uses permanent entries, so that a lab and the model give the same result.
+    Otherwise, the lab exceeds a limit, and only the hosts with Linux state and their peers do.
     """
-    if plan.speed > MAX_SCALED_SPEED or plan.real_ports:
-        return False
-    is_wanted = takes_unplanned_steps(plan) or has_unknown_behaviour(plan) or _affects_installed_tool(plan)
-    return is_wanted and _fits_neighbour_table(plan)
+    is_possible = plan.speed <= MAX_SCALED_SPEED and not plan.real_ports
+    return is_possible and _count_entries(plan) <= MAX_LEARNED_ENTRIES
+
+
+def resolved_in_earlier_release(plan: Plan) -> bool:
+    """Return whether a lab of release 0.10.0 or earlier resolved neighbours, which its run did not record."""
+    was_needed = takes_unplanned_steps(plan) or has_unknown_behaviour(plan) or _affects_installed_tool(plan)
+    return was_needed and resolves_neighbours(plan)
+
+
+def expected_entries(plan: Plan) -> int:
+    """Estimate the number of unicast entries that a lab learns, up to ``MAX_LEARNED_ENTRIES``."""
+    planned = _count_entries(plan) if resolves_neighbours(plan) else 0
+    # The remaining traffic never has permanent entries, and can address any interface.
+    has_unknown_peers = takes_unplanned_steps(plan) or plan.programs or plan.linux_hosts
+    if not (has_unknown_peers or plan.connections or plan.bulk or plan.vxlans or multicast_clusters(plan)):
+        return planned
+    addresses = sum(1 if host.address6 is None else 2 for host in plan.hosts)
+    peers = len({host.owner for host in plan.hosts}) - 1
+    return min(max(planned, addresses * peers), MAX_LEARNED_ENTRIES)
+
+
+def multicast_clusters(plan: Plan) -> list[PlanTool]:
+    """Return the clusters whose only unicast packet is the token. A lab always resolves their addresses."""
+    return [tool for tool in plan.tools if tool.program == "corosync" and not tool.unicasts]
 
 
 def takes_unplanned_steps(plan: Plan) -> bool:
@@ -81,7 +102,8 @@ def _affects_installed_tool(plan: Plan) -> bool:
     )
 
 
-def _fits_neighbour_table(plan: Plan) -> bool:
+def _count_entries(plan: Plan) -> int:
+    """Count the entries that the unicast traffic needs. The count ends when it exceeds the limit."""
     versions = unicast_traffic(plan)
     routers = [host.name for host in plan.hosts if host.forwards and not host.node]
     entries: set[tuple[str, str, bool]] = set()
@@ -91,8 +113,8 @@ def _fits_neighbour_table(plan: Plan) -> bool:
             entries.update((owner, receiver.name, is_link_local) for owner in (sender.owner, *routers))
             entries.add((receiver.owner, sender.name, is_link_local))
         if len(entries) > MAX_LEARNED_ENTRIES:
-            return False
-    return True
+            break
+    return len(entries)
 
 
 def _unicast_pairs(plan: Plan) -> Iterator[tuple[str, PlanHost, PlanHost]]:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from multicast_harness._internal.plan.types.model import Plan, PlanStream
+from multicast_harness._internal.plan.types.conditional import AssumptionCondition
+from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 from ..observations.history import History
 from ..observations.schedule import near
 from ..observations.spans import intersect, size
@@ -66,6 +68,7 @@ class Deliveries:
         self._loose = loose
         self._until_s = until_s
         self._left_out: dict[tuple[str, str], None] = {}
+        self._unresolved: dict[str, float] = {}
         self._shares: dict[tuple[int, str, bool], _LossTotals] = {}
 
     def differences(self) -> Iterator[Difference]:
@@ -78,6 +81,8 @@ class Deliveries:
             planned = self._paths.as_planned(ends, spans[0].from_s)
             if any(end.device in self._loose for end in ends):
                 self._left_out[rows.stream.name, rows.host] = None
+            elif spans[0].from_s >= (from_s := self._resolution_matters_from_s(rows.stream)):
+                self._unresolved[rows.stream.name] = from_s
             elif self._chances.loses(rows.stream, planned):
                 key = (rows.stream.number, rows.host, rows.by_socket)
                 share = _LossTotals(stream=rows.stream, host=rows.host, by_socket=rows.by_socket)
@@ -87,12 +92,29 @@ class Deliveries:
         for share in self._shares.values():
             yield from self._loss_difference(share)
 
+    def _resolution_matters_from_s(self, stream: PlanStream) -> float:
+        """Return the time from which the random timers of neighbour entries can decide a stream's loss."""
+        has_resolved = self._left.has_resolved_neighbours or self._right.has_resolved_neighbours
+        if stream.cast is not Cast.UNICAST or not has_resolved:
+            return math.inf
+        times_s = (
+            item.from_s
+            for item in self._plan.conditional_assumptions
+            if item.condition is AssumptionCondition.PERMANENT_NEIGHBOURS and stream.name in item.subjects
+        )
+        return min(times_s, default=math.inf)
+
     def notes(self) -> tuple[str, ...]:
         """Describe the deliveries that were not compared datagram by datagram."""
         found = [
             f"deliveries of {name} to {host} were not compared because they pass through a switch whose "
             "tables depend on random packet loss"
             for name, host in self._left_out
+        ]
+        found += [
+            f"unicast deliveries of {name} were not compared after {phrases.format_time(from_s)}, because "
+            "they depend on neighbour resolution"
+            for name, from_s in self._unresolved.items()
         ]
         found += [
             f"datagrams of {share.stream.name} {'delivered' if share.by_socket else 'flooded'} "

@@ -9,7 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from functools import cached_property
 
+from multicast_harness._internal.plan.neighbours import resolved_in_earlier_release
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
 from .cluster_log import ClusterLog, continue_numbers
@@ -303,6 +305,14 @@ class History:
             return max(self.plan.duration_s, self.last_at_s)
         behind_s = self.guard_s if self.ended is not None else REPORTED_EVERY_REAL_S * self.plan.speed
         return max(0.0, self.last_at_s - behind_s - self._held_s)
+
+    @cached_property
+    def has_resolved_neighbours(self) -> bool:
+        """Whether the hosts used ARP and neighbour discovery instead of permanent entries."""
+        started = self.started
+        if started is not None and started.resolves_neighbours is not None:
+            return started.resolves_neighbours
+        return (started is None or started.backend != "model") and resolved_in_earlier_release(self.plan)
 
     @property
     def _held_s(self) -> float:

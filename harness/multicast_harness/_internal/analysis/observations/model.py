@@ -38,6 +38,8 @@ class Started:
     version: str
     wall_clock: str
     plan_digest: str
+    resolves_neighbours: bool | None = None
+    """Whether the hosts used ARP and neighbour discovery. Releases up to 0.10.0 did not record this."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

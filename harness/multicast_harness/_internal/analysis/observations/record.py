@@ -307,6 +307,7 @@ _TYPE_NAMES: dict[type, str] = {str: "a string", int: "an integer", bool: "true 
 _CONVERTS: dict[Any, Convert] = {
     **{kind: _exactly(kind) for kind in _TYPE_NAMES},
     float: _number,
+    bool | None: _or_none(_exactly(bool)),
     int | None: _or_none(_exactly(int)),
     float | None: _or_none(_number),
     tuple[str, ...]: _names,

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
-from multicast_harness._internal.plan.neighbours import crosses_router, resolves_neighbours, unicast_traffic
+from multicast_harness._internal.plan.neighbours import crosses_router, unicast_traffic
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import (
@@ -182,17 +182,13 @@ class Selector:
         started = self._history.started
         return started is not None and started.backend == "model"
 
-    @cached_property
-    def _has_resolved_neighbours(self) -> bool:
-        return not self._is_predicted and resolves_neighbours(self._plan)
-
     def _depends_on_neighbours(self, item: ConditionalAssumption, expectation: Expectation) -> bool:
         traffic = _unicast_of(self._plan, expectation).intersection(item.subjects)
         if not traffic or end_time_s(expectation) < item.from_s:
             return False
         if item.condition is AssumptionCondition.UNSCALED_TIMERS:
             return self._plan.speed > 1
-        if not self._has_resolved_neighbours:
+        if not self._history.has_resolved_neighbours:
             return True
         is_step = item.assumption.parameter("cause") != "unplanned"
         return is_step and any(crosses_router(self._plan, name) for name in traffic)

@@ -83,9 +83,10 @@ class NetnsBackend:
         The process is left in a separate network namespace. Raises HostRefusedError with a suggested fix if
         the kernel rejects an operation.
         """
+        from ..common.neighbour_table import reserved_neighbours  # noqa: PLC0415
         from .external.attachment import attached  # noqa: PLC0415
 
-        with attached(plan, options.real_switch, emit) as external:
+        with reserved_neighbours(plan, emit), attached(plan, options.real_switch, emit) as external:
             self._run_isolated(plan, options, emit, external)
 
     def _run_isolated(

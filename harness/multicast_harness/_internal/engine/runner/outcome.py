@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.verdicts.judge import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.model import result_assumptions
-from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.verdict import decide
@@ -74,8 +74,16 @@ class Outcome:
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
         """Return the assumptions that could affect this result."""
-        compared = () if self.other is None else self.other.verdicts
-        return result_assumptions(self.plan, (*self.verdicts, *compared))
+        if self.other is None:
+            return result_assumptions(self.plan, self.verdicts)
+        found = result_assumptions(self.plan, (*self.verdicts, *self.other.verdicts))
+        lab = self.other if self.virtual else self
+        if not lab.verdicts:
+            return found
+        # The lab has tested the model's lack of neighbour resolution, unless it lists the assumption itself.
+        in_lab = result_assumptions(self.plan, lab.verdicts)
+        tested = AssumptionCode.PERMANENT_NEIGHBOURS
+        return tuple(item for item in found if item.code is not tested or item in in_lab)
 
     @property
     def is_unverified(self) -> bool:

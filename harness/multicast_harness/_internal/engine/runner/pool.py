@@ -16,6 +16,7 @@ from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
+from ..common import neighbour_table
 from ..common.processor_watch import ProcessorWatch
 from ..netns.external.survey import CONVERGENCE_S
 from . import load
@@ -58,6 +59,7 @@ class _Job:
     computes: bool
     """Whether the job is CPU-bound, as opposed to running in real time."""
     weight: int
+    neighbour_blocks: int
     expected_s: float
     spoilt: tuple[Outcome, ...] = ()
     """The outcomes of earlier attempts that were invalidated by host load."""
@@ -194,12 +196,14 @@ class Pool:
             request, remarks = replace(request, plan=slower), (*remarks, *notes)
         plan = request.plan
         weight = load.slot_count() // load.cores() if computes else load.weight(plan, request.backend)
+        uses_host_kernel = not computes and not _is_simulated(request.backend)
         job = _Job(
             key=key,
             request=request,
             alone=not computes and (alone or load.needs_exclusive_run(plan)),
             computes=computes,
             weight=min(weight, self._places),
+            neighbour_blocks=neighbour_table.blocks_of(plan) if uses_host_kernel else 0,
             expected_s=load.expected_real_s(plan),
             spoilt=spoilt,
             remarks=remarks,
@@ -238,7 +242,8 @@ class Pool:
         taken = sum(running.job.weight for running in self._running.values())
         if taken + job.weight > self._places:
             return False
-        return self.pace.has_room()
+        reserved = sum(running.job.neighbour_blocks for running in self._running.values())
+        return reserved + job.neighbour_blocks <= neighbour_table.BLOCKS and self.pace.has_room()
 
     def _has_free_kernel(self) -> bool:
         """Return whether the pool has capacity to start another run in a virtual-time kernel.
@@ -336,6 +341,8 @@ class Pool:
                 running.outcome = event.outcome
                 continue
             if isinstance(event, PhaseEntered):
+                if running.phase == neighbour_table.WAIT_PHASE:  # this wait has its own timeout
+                    running.began_s = running.heard_s
                 running.phase = event.phase
             if isinstance(event, LabLeftRunning) and running.job.request.hold_failed:
                 self._leave_running(running, event)
@@ -404,11 +411,11 @@ class Pool:
             limit_s += EVALUATION_TIMEOUT_S
         if running.job.computes:
             limit_s += plan.duration_s * len(plan.hosts)
-        held = running.phase == HOLD_PHASE
+        is_waiting = running.phase in {HOLD_PHASE, neighbour_table.WAIT_PHASE}
         since_s = running.heard_s if running.job.computes else running.began_s
         if running.job.request.time_limit_s is not None and running.phase != JUDGE_PHASE:
             since_s, limit_s = running.began_s, running.job.request.time_limit_s
-        if now_s - since_s > limit_s and not held:
+        if now_s - since_s > limit_s and not is_waiting:
             self._interrupt(
                 running,
                 f"the lab timed out after {limit_s:.0f} s in phase {running.phase!r}",

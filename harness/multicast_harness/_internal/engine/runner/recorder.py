@@ -31,6 +31,7 @@ from multicast_harness._internal.analysis.verdicts.host_load import describe_abo
 from multicast_harness._internal.analysis.verdicts.judge import Verdict, judge_history, overall
 from multicast_harness._internal.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
+from multicast_harness._internal.plan.neighbours import resolves_neighbours
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
@@ -289,4 +290,5 @@ def _started(plan: Plan, backend: Backend) -> Started:
         version=multicast_harness.__version__,
         wall_clock="" if is_cpu_bound(backend) else datetime.now(tz=UTC).isoformat(timespec="milliseconds"),
         plan_digest=digest(plan),
+        resolves_neighbours=not backend.virtual and resolves_neighbours(plan),
     )

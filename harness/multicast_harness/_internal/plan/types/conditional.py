@@ -43,10 +43,7 @@ class AssumptionCondition(Enum):
     PERMANENT_NEIGHBOURS = "permanent-neighbours"
     """The assumption applies if the unicast traffic did not use ARP or neighbour discovery."""
     UNPLANNED_STEPS = "unplanned-steps"
-    """Like ``PERMANENT_NEIGHBOURS``, for a lab that a test or a user controls.
-
-    Such a lab resolves neighbours if it can.
-    """
+    """Like ``PERMANENT_NEIGHBOURS``, for a lab that a test or a user controls."""
     UNSCALED_TIMERS = "unscaled-timers"
     """The assumption applies if a lab ran faster than real time."""
 

@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.engine.common.host_programs import address_of
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.plan.neighbour_assumptions import with_unplanned_steps
 from multicast_harness._internal.plan.neighbours import (
     MAX_SCALED_SPEED,
+    multicast_clusters,
     resolves_neighbours,
     takes_unplanned_steps,
     unicast_traffic,
@@ -38,27 +38,25 @@ class StaticNeighbours:
         resolves = resolves_neighbours(plan)
         self._dynamic = {host.owner for host in plan.hosts if resolves or host.has_linux_state}
         """The hosts that use ARP and neighbour discovery, and that their peers resolve in the same way."""
-        self._scales_timers = plan.speed > 1 and bool(unicast_traffic(plan) or takes_unplanned_steps(plan))
+        has_unicast = unicast_traffic(plan) or multicast_clusters(plan) or takes_unplanned_steps(plan)
+        self._scales_timers = plan.speed > 1 and bool(has_unicast)
         self._direct: set[tuple[str, Address, str]] = set()
         """The interface, address and address owner of each entry that does not lead to a router."""
 
     def release(self, owner: str) -> None:
         """Remove the entries that the commands of a host can invalidate, so that they are resolved normally.
 
-        These are all entries if the lab can resolve them. Otherwise, they are the host's own entries and the
-        entries for its addresses.
+        These are the host's own entries and the entries for its addresses.
         """
         if owner in self._dynamic:
             return
-        resolves = resolves_neighbours(with_unplanned_steps(self._plan))
-        released = {host.owner for host in self._plan.hosts} if resolves else {owner}
-        self._dynamic |= released
+        self._dynamic.add(owner)
         self._scale_timers(tuple(host.name for host in self._plan.hosts))
         removals: dict[str, list[LinuxCommand]] = {}
         for entry in tuple(self._direct):
             interface, address, neighbour = entry
             host = self._plan.host(interface)
-            if released & {host.owner, neighbour}:
+            if owner in {host.owner, neighbour}:
                 self._direct.remove(entry)
                 removal = command("ip", "neighbour", "del", address, "dev", host.interface)
                 removals.setdefault(host.owner, []).append(removal)
