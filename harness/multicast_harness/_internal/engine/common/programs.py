@@ -134,11 +134,13 @@ class StartProgram:
     terminal: bool = True
     """Whether the program writes to a terminal. Otherwise its two output streams are separate pipes."""
     may_exit: bool = False
+    is_command: bool = False
+    """Whether the program is the image's command, which becomes process 1 unless a command is running."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SignalProgram:
-    """A request to send a signal to a program's process group."""
+    """A request to send a signal to a program."""
 
     program: str
     host: str

@@ -21,6 +21,27 @@ HOST_CAPABILITIES = {
     "CAP_SYS_TIME": 25,
     "CAP_WAKE_ALARM": 35,
 }
+BOOTED_CAPABILITIES = {
+    "CAP_CHOWN": 0,
+    "CAP_DAC_OVERRIDE": 1,
+    "CAP_FOWNER": 3,
+    "CAP_FSETID": 4,
+    "CAP_KILL": 5,
+    "CAP_SETGID": 6,
+    "CAP_SETUID": 7,
+    "CAP_SETPCAP": 8,
+    "CAP_NET_BIND_SERVICE": 10,
+    "CAP_NET_BROADCAST": 11,
+    "CAP_NET_ADMIN": 12,
+    "CAP_NET_RAW": 13,
+    "CAP_IPC_OWNER": 15,
+    "CAP_SYS_CHROOT": 18,
+    "CAP_SYS_PTRACE": 19,
+    "CAP_SETFCAP": 31,
+}
+"""The only capabilities of a booted node. They apply to its own files, processes and network."""
+_CAP_SYS_ADMIN = 21
+_MAX_CAPABILITIES = 64
 HOST_FILES = (
     "dev/watchdog*",
     "dev/ipmi*",  # the management controller has a watchdog and a power switch
@@ -41,7 +62,7 @@ def protect_host() -> str:
     empty string. Such a host cannot start user programs or corosync either, because they need mounts.
     """
     drop_host_capabilities()
-    files = _host_files()
+    files = host_files()
     try:
         if files:
             kernel.unshare(kernel.CLONE_NEWNS)
@@ -58,15 +79,32 @@ def drop_host_capabilities() -> None:
     kernel.drop_capabilities(HOST_CAPABILITIES.values())
 
 
+def has_host_control() -> bool:
+    """Return whether the user has lifted the protection of the lab to which this process belongs."""
+    return any(map(kernel.is_in_bounding_set, HOST_CAPABILITIES.values()))
+
+
+def restrict_image_command() -> None:
+    """Keep process 1 of a container from changing its mounts. It may be an init system that would do so."""
+    if not has_host_control():
+        kernel.drop_capabilities([_CAP_SYS_ADMIN])
+
+
+def restrict_booted_process() -> None:
+    """Keep a process of a booted node from changing mounts, creating devices and controlling the host."""
+    kernel.drop_capabilities(set(range(_MAX_CAPABILITIES)) - set(BOOTED_CAPABILITIES.values()))
+
+
 @contextmanager
 def keeping_files_hidden() -> Iterator[None]:
     """Hide the hidden files again after a ``with`` block that mounts a new /proc or /sys. Raises OSError."""
-    hidden = [file for file in _host_files() if _is_hidden(file)]
+    hidden = [file for file in host_files() if _is_hidden(file)]
     yield
     _hide(file for file in hidden if file.exists())
 
 
-def _host_files() -> list[Path]:
+def host_files() -> list[Path]:
+    """Return the existing files that match ``HOST_FILES``."""
     files = (path.resolve() for pattern in HOST_FILES for path in Path("/").glob(pattern))
     return sorted({file for file in files if file.exists() and not file.is_dir()})
 

@@ -18,7 +18,7 @@ from typing import NoReturn
 
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets import system_calls as kernel
-from .host_protection import drop_host_capabilities
+from .host_protection import drop_host_capabilities, restrict_booted_process
 from .image_process import ImageProcess
 from .messages import KERNEL
 from .signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
@@ -38,9 +38,12 @@ NAMESPACE_KINDS = {
     "net": kernel.CLONE_NEWNET,
     "uts": kernel.CLONE_NEWUTS,
     "ipc": kernel.CLONE_NEWIPC,
+    "cgroup": kernel.CLONE_NEWCGROUP,
     "mnt": kernel.CLONE_NEWNS,
 }
 """Namespace types by their names in /proc/self/ns, in the order in which they must be entered."""
+CGROUP_MEMBERS = "cgroup.procs"
+"""The key of the file that accompanies the namespaces of a booted node, and adds a process to its cgroup."""
 _FOR_CHILDREN = ("user", "pid")
 """The namespaces that the parent enters before forking, so that the child inherits them."""
 
@@ -110,6 +113,18 @@ def _execute(
         return NOT_EXECUTABLE
 
 
+def join_namespaces(namespaces: Mapping[str, int]) -> None:
+    """Move a new child into a node's namespaces. On a booted node, it gets the node's restrictions too."""
+    is_booted = CGROUP_MEMBERS in namespaces
+    if is_booted:
+        os.write(namespaces[CGROUP_MEMBERS], b"0")
+    for kind in NAMESPACE_KINDS:
+        if kind not in _FOR_CHILDREN:
+            _enter(kind, namespaces)
+    if is_booted:
+        restrict_booted_process()
+
+
 def _enter(kind: str, namespaces: Mapping[str, int]) -> None:
     """Enter a namespace unless this process is already in it.
 
@@ -125,9 +140,7 @@ def _run_child(namespaces: Mapping[str, int], act: Callable[[], int], mask: Iter
     code = 1
     try:
         folder = _folder()
-        for kind in NAMESPACE_KINDS:
-            if kind not in _FOR_CHILDREN:
-                _enter(kind, namespaces)
+        join_namespaces(namespaces)
         for descriptor in namespaces.values():
             os.close(descriptor)
         if "mnt" in namespaces:  # entering it resets the working directory to /

@@ -8,13 +8,10 @@ from itertools import product
 from pathlib import PurePosixPath
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
-from multicast_harness._internal.plan.types.programs import PlanProgram, ProgramOperation
+from multicast_harness._internal.plan.types.model import Plan
 from ..images.prepared import PreparedImage
 
 _INIT_SYSTEMS = frozenset({"init", "systemd"})
-_FORWARDING_INITS = frozenset({"tini", "dumb-init", "catatonit"})
-"""The programs that are process 1 in place of the command, and pass signals on to it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -23,23 +20,13 @@ class CommandUse:
 
     host: str
     private: Collection[str]
-    is_stopped: bool
 
 
 def planned_uses(plan: Plan) -> Iterator[CommandUse]:
     """Yield a use for each program of a scenario that runs the command of its image."""
     for program in plan.programs:
         if not program.argv:
-            is_stopped = any(_stops(action, program) for action in plan.actions)
-            yield CommandUse(host=program.host, private=program.private, is_stopped=is_stopped)
-
-
-def _stops(action: Action, program: PlanProgram) -> bool:
-    if action.target != program.host:
-        return False
-    if action.program is None:
-        return action.kind is ActionKind.SHUTDOWN
-    return action.program.name == program.name and action.program.operation is ProgramOperation.STOP
+            yield CommandUse(host=program.host, private=program.private)
 
 
 def container_assumptions(
@@ -58,9 +45,7 @@ def container_assumptions(
 def _differences(prepared: PreparedImage, use: CommandUse, *, is_replaced: bool) -> Iterator[str]:
     program = PurePosixPath(prepared.command[0]).name if prepared.command else ""
     if program in _INIT_SYSTEMS:
-        yield f"{program} is not process 1, so it may not start its services"
-    elif use.is_stopped and program not in _FORWARDING_INITS:
-        yield "its command is not process 1, which would ignore a stop signal that it does not handle"
+        yield f'{program} has no cgroup, so it may not start its services; boot systemd with "init"'
     if prepared.has_health_check:
         yield "its HEALTHCHECK does not run, so nothing restarts an unhealthy program"
     if is_replaced:

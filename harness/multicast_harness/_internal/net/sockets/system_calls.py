@@ -17,6 +17,7 @@ from collections.abc import Iterable
 from functools import cache
 
 CLONE_NEWNS = 0x00020000
+CLONE_NEWCGROUP = 0x02000000
 CLONE_NEWUTS = 0x04000000
 CLONE_NEWIPC = 0x08000000
 CLONE_NEWUSER = 0x10000000
@@ -28,6 +29,7 @@ MS_REMOUNT = 0x20
 MS_REC = 0x4000
 MS_BIND = 0x1000
 MS_SLAVE = 0x80000
+MS_SHARED = 0x100000
 
 P_PIDFD = 3
 """The ``idtype`` value that makes ``os.waitid`` accept a process file descriptor (linux/wait.h)."""
@@ -131,8 +133,13 @@ def replace_root(mount_point: str) -> None:
 
 
 def anonymous_tmpfs() -> int:
-    """Return a descriptor for an empty tmpfs directory that is not mounted anywhere (Linux 5.2)."""
-    context = _number(_libc().syscall(_SYS_FSOPEN, b"tmpfs", _CLOEXEC))
+    """Return a descriptor for an empty tmpfs directory that is not mounted anywhere."""
+    return anonymous_mount("tmpfs")
+
+
+def anonymous_mount(kind: str) -> int:
+    """Return a descriptor for a new mount of a file system, which is not attached anywhere (Linux 5.2)."""
+    context = _number(_libc().syscall(_SYS_FSOPEN, _text(kind), _CLOEXEC))
     try:
         _check(_libc().syscall(_SYS_FSCONFIG, context, _FSCONFIG_CMD_CREATE, None, None, 0))
         return _number(_libc().syscall(_SYS_FSMOUNT, context, _CLOEXEC, 0))
@@ -174,6 +181,11 @@ def set_dumpable() -> None:
     _check(_prctl(_PR_SET_DUMPABLE, 1))
 
 
+def is_in_bounding_set(capability: int) -> bool:
+    """Return whether a program that this process executes can have a capability."""
+    return _prctl(_PR_CAPBSET_READ, capability) == 1
+
+
 def drop_capabilities(numbers: Iterable[int]) -> None:
     """Remove capabilities from all sets, so that execve(2) cannot restore them (capabilities(7)).
 
@@ -183,7 +195,7 @@ def drop_capabilities(numbers: Iterable[int]) -> None:
     sets = (ctypes.c_uint32 * _CAPABILITY_SETS * 2)()
     _check(_libc().capget(header, sets))
     for number in numbers:
-        if _prctl(_PR_CAPBSET_READ, number) == 1 and _prctl(_PR_CAPBSET_DROP, number):
+        if is_in_bounding_set(number) and _prctl(_PR_CAPBSET_DROP, number):
             # The bounding set is read-only without CAP_SETPCAP. This flag also keeps execve from granting it.
             _check(_prctl(_PR_SET_NO_NEW_PRIVS, 1))
         word, bit = divmod(number, 32)

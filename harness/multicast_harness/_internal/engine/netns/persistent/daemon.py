@@ -162,8 +162,7 @@ class LabDaemon:
                 f"{format_names(f'{device}:{other}' for other in ports)}"
             )
         port = resolve_name(port, ports, f"port of {device}") if port else ports[0]
-        processes = self._sandboxes.enter(device, network)["pid"]
-        kinds = {"user": self._user, "pid": processes, "net": network}
+        kinds = {"user": self._user, "pid": self._sandboxes.process_namespace, "net": network}
         return {"device": device, "port": port, "kinds": list(kinds)}, tuple(kinds.values())
 
     def _resolve_device(self, word: str) -> tuple[str, int]:

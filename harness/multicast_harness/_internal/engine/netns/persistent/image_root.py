@@ -7,26 +7,50 @@ Nothing is created in the image until it is the root, because its symbolic links
 from __future__ import annotations
 
 import os
+import stat
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness._internal.net.sockets import system_calls as kernel
+from . import kernel_folders
 
-_KERNEL_FOLDERS = (Path("/proc"), Path("/sys"), Path("/dev"))
+_KERNEL_FOLDERS = (Path("/proc"), Path("/sys"))
 """These folders are bound with their mounts, so the files that the lab has hidden stay hidden."""
 _STANDARD_FOLDERS = {"/etc": 0o755, "/run": 0o755, "/var": 0o755, "/tmp": 0o1777, "/var/tmp": 0o1777}  # noqa: S108
-_LOCKED_FLAGS = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
-"""The flags that a user namespace cannot clear. statvfs(3) reports them with the same values."""
 
 
-def enter_image(root: Path, shared: Iterable[Path] = ()) -> tuple[Path, ...]:
+@dataclass(frozen=True, slots=True)
+class NodeFile:
+    """A regular file, a folder, or a symbolic link whose ``content`` is its target."""
+
+    path: str
+    mode: int
+    content: bytes = b""
+
+
+@dataclass(frozen=True, slots=True)
+class BootedSystem:
+    """The ``files`` that override the image of a booted node, and the only host paths that the node sees."""
+
+    files: tuple[NodeFile, ...]
+    shared: tuple[Path, ...]
+
+
+def enter_image(
+    root: Path, shared: Iterable[Path] = (), system: BootedSystem | None = None
+) -> tuple[Path, ...]:
     """Replace the root directory with a writable view of an image. Raises OSError.
 
     Return those of the host's ``shared`` paths that remain visible. A path is left out if it would hide files
     of the image. Python cannot import further modules afterwards.
     """
-    with cloned_mounts(_KERNEL_FOLDERS) as kernel_trees, cloned_mounts(shared) as shared_trees:
+    with (
+        cloned_mounts(_KERNEL_FOLDERS) as kernel_trees,
+        cloned_mounts(kernel_folders.node_devices(is_booted=system is not None)) as devices,
+        cloned_mounts(shared if system is None else system.shared) as shared_trees,
+    ):
         kernel.replace_root(_mount_overlay(root))
         for name, mode in _STANDARD_FOLDERS.items():
             if not os.path.lexists(name):
@@ -34,8 +58,16 @@ def enter_image(root: Path, shared: Iterable[Path] = ()) -> tuple[Path, ...]:
                 Path(name).chmod(mode)
         if not os.path.lexists("/var/run"):
             Path("/var/run").symlink_to("/run")
-        visible = {path: tree for path, tree in shared_trees.items() if not _has_entries(path)}
+        # Only the overlay is mounted, so a symbolic link cannot lead these files to the host.
+        for file in () if system is None else system.files:
+            _write(file)
+        if not os.path.lexists("/etc/resolv.conf"):
+            Path("/etc/resolv.conf").touch()
         attach_all(kernel_trees)
+        kernel_folders.mount_dev(devices)
+        # An init system cleans folders such as /tmp, so it gets none of its own folders from the host.
+        is_occupied = _has_entries if system is None else Path.exists
+        visible = {path: tree for path, tree in shared_trees.items() if not is_occupied(path)}
         attach_all(visible)
     return tuple(path.resolve() for path in visible)
 
@@ -65,11 +97,20 @@ def attach_all(trees: Mapping[Path, int]) -> None:
         kernel.attach_mounts(tree, str(target))
 
 
-def make_read_only(folder: Path) -> None:
-    """Protect a folder from changes in this mount namespace."""
-    flags = kernel.MS_BIND | kernel.MS_REMOUNT | kernel.MS_RDONLY | os.statvfs(folder).f_flag & _LOCKED_FLAGS
-    kernel.mount(str(folder), str(folder), None, kernel.MS_BIND)
-    kernel.mount(None, str(folder), None, flags)
+def _write(file: NodeFile) -> None:
+    path = Path(file.path)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    if stat.S_ISDIR(file.mode) and path.is_dir():
+        return  # a folder such as /tmp keeps its mode, and a link such as /lib keeps its target
+    path.unlink(missing_ok=True)
+    if stat.S_ISLNK(file.mode):
+        path.symlink_to(os.fsdecode(file.content))
+        return
+    if stat.S_ISDIR(file.mode):
+        path.mkdir()
+    else:
+        path.write_bytes(file.content)
+    path.chmod(stat.S_IMODE(file.mode))
 
 
 def _has_entries(path: Path) -> bool:

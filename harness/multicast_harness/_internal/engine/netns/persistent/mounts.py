@@ -34,9 +34,13 @@ class PrivateMounts:
         """The device numbers of the sandbox's images."""
         self._run_folders: list[tuple[Path, os.stat_result]] = []
 
-    def enter_image(self, root: Path, shared: Iterable[Path]) -> None:
+    def enter_image(self, root: Path, shared: Iterable[Path], system: image_root.BootedSystem | None) -> None:
         """Make an image the root of a new mount namespace. Only the host paths in ``shared`` stay visible."""
-        self._shared = image_root.enter_image(root, shared)
+        self._shared = image_root.enter_image(root, shared, system)
+        for path in self._shared:
+            if not any(parent in self._shared for parent in path.parents):
+                # A private path inside a shared folder is a mount, which must reach the running container.
+                kernel.mount(None, str(path), None, kernel.MS_SHARED | kernel.MS_REC)
         self._overlays.add(_ROOT.stat().st_dev)
         self._devices |= self._overlays
         self._run_folders = []

@@ -1,7 +1,6 @@
 """The init process of a lab's PID namespace, which creates the sandboxes and starts programs in them.
 
-A request is a pickle in an anonymous file, which is passed over a socket together with the other descriptors
-that the request needs. The process reports the exits of its children on a second socket.
+The process answers requests on one socket, and reports the exits of its children on a second socket.
 """
 
 from __future__ import annotations
@@ -9,13 +8,12 @@ from __future__ import annotations
 import errno
 import gc
 import os
-import pickle
 import select
 import signal
 import socket
 import struct
-from collections.abc import Container, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NoReturn
@@ -24,13 +22,18 @@ from multicast_harness._internal.engine.common.priority import raise_own_priorit
 from multicast_harness._internal.engine.common.programs import ProgramSettings, StartProgram
 from multicast_harness._internal.engine.control.host_protection import keeping_files_hidden
 from multicast_harness._internal.engine.control.image_process import ImageProcess
-from multicast_harness._internal.engine.control.local_exec import NAMESPACE_KINDS, PAUSE_MARKER
+from multicast_harness._internal.engine.control.local_exec import (
+    CGROUP_MEMBERS,
+    NAMESPACE_KINDS,
+    PAUSE_MARKER,
+)
 from multicast_harness._internal.engine.node_programs import isolation
 from multicast_harness._internal.net.sockets import system_calls as kernel
 from ..linux.interfaces import bring_up_loopback
-from . import image_root
+from . import cgroups, channel, image_root, kernel_folders, process_table
+from .container import Container
 from .mounts import OWN_FILES, PrivateMounts
-from .spawning import IGNORED_SIGNALS, spawn
+from .spawning import IGNORED_SIGNALS, close_all_but, open_namespace, spawn
 
 EXIT = struct.Struct("ii")
 """An exit report: the process ID, and the exit status or the negated signal number."""
@@ -40,10 +43,16 @@ _PERSISTENT_LAB_STATE = ("/var/lib/corosync",)
 _HOST_STATE = ("/tmp", "/var/tmp", "/var/lib", "/var/log", "/var/cache")  # noqa: S108
 CREATED_KINDS = ("mnt", "uts", "ipc")
 """The namespaces in the response to ``CreateSandbox``."""
+CONTAINER_KINDS = ("pid", "mnt", "cgroup", CGROUP_MEMBERS)
+"""The descriptors in the response to ``EnterContainer``. Only a booted node has the last two."""
 _MAX_HOSTNAME_LENGTH = 64
-_MAX_DESCRIPTORS = 4
 _IMAGE_UMASK = 0o022
-_UNPRIVILEGED_PORTS = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
+_CONTAINER_SYSCTLS = (
+    ("ip_unprivileged_port_start", b"0"),
+    ("ping_group_range", b"0 0"),  # a user namespace with one group rejects the next value
+    ("ping_group_range", b"0 2147483647"),
+)
+"""As in Docker, an image's user may bind any port and send pings."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +61,7 @@ class NodeImage:
 
     root: Path
     process: ImageProcess
+    system: image_root.BootedSystem | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,16 +79,40 @@ class CreateSandbox:
 
 
 @dataclass(frozen=True, slots=True)
-class SignalGroup:
-    """A request to send a signal to a process group."""
+class EnterContainer:
+    """A request for the namespaces of a device's container. It is sent with the device's console."""
 
-    group: int
+    device: str
+
+
+@dataclass(frozen=True, slots=True)
+class CheckContainer:
+    """A request whose result is 1 if process 1 of a device is running, and otherwise 0."""
+
+    device: str
+
+
+@dataclass(frozen=True, slots=True)
+class OpenFile:
+    """A request for a descriptor of a file in a device's sandbox."""
+
+    device: str
+    path: str
+    flags: int
+
+
+@dataclass(frozen=True, slots=True)
+class SignalOne:
+    """A request to send a signal to the program with the process ID ``program``."""
+
+    device: str
+    program: int
     number: int
 
 
 @dataclass(frozen=True, slots=True)
 class SignalAll:
-    """A request to signal every process in a device's sandbox, except the process groups in ``spared``."""
+    """A request to signal every process in a device's sandbox, except those of the programs in ``spared``."""
 
     device: str
     number: int
@@ -93,7 +127,16 @@ class WriteFiles:
     files: Mapping[str, str]
 
 
-InitRequest = CreateSandbox | WriteFiles | StartProgram | SignalGroup | SignalAll
+InitRequest = (
+    CreateSandbox
+    | WriteFiles
+    | StartProgram
+    | EnterContainer
+    | CheckContainer
+    | OpenFile
+    | SignalOne
+    | SignalAll
+)
 
 
 def describe(error: OSError) -> str:
@@ -125,25 +168,19 @@ def run(
             else:
                 os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
                 os.setpriority(os.PRIO_PROCESS, 0, 0)
-        _close_all_but(control.fileno(), exits.fileno())
+        close_all_but(control.fileno(), exits.fileno())
         os.setsid()  # programs must not reach the user's terminal
         init = _Init(control, exits, hosts, settings)
         for folder in read_only:
-            image_root.make_read_only(folder)
-        init.serve()
+            kernel_folders.make_read_only(folder)
+        try:
+            init.serve()
+        finally:
+            init.remove_cgroups()
     except OSError as error:
-        control.send(pickle.dumps(describe(error)))
+        channel.send(control, describe(error))
     finally:
         os._exit(0)
-
-
-def _close_all_but(*kept: int) -> None:
-    """Close inherited descriptors, which would otherwise keep namespaces and socket names alive."""
-    first = 3
-    for descriptor in sorted(kept):
-        os.closerange(first, descriptor)
-        first = descriptor + 1
-    os.closerange(first, os.sysconf("SC_OPEN_MAX"))
 
 
 @dataclass(slots=True)
@@ -154,6 +191,11 @@ class _Disk:
     image: NodeImage | None
     directories: dict[Path, None] = field(default_factory=dict)
     files: dict[Path, bytes] = field(default_factory=dict)
+
+    @property
+    def system(self) -> image_root.BootedSystem | None:
+        """The settings of a booted node, or None for any other device."""
+        return None if self.image is None else self.image.system
 
     def add_directory(self, directory: Path) -> None:
         """Make a directory private. In an image, a new directory belongs to the image's user."""
@@ -185,13 +227,16 @@ class _Init:
         self._settings = settings
         self._namespaces: dict[str, dict[str, int]] = {}
         self._disks: dict[str, _Disk] = {}
+        self._containers: dict[str, Container] = {}
+        self._programs = process_table.ProcessTable()
+        self._cgroups: cgroups.LabCgroups | None = None
         self._umask = os.umask(_IMAGE_UMASK)
         kernel.unshare(kernel.CLONE_NEWNS)  # a namespace that this process is allowed to return to
         kernel.mount(None, "/", None, kernel.MS_REC | kernel.MS_SLAVE)  # do not propagate mounts to the host
         if settings is not None and (isolation.AGENT_FOLDER / "pacemakerd").exists():
             with suppress(OSError):  # Pacemaker reports the missing agent if it needs it
                 isolation.add_fence_agent()
-        self._home = _open_namespace("mnt")
+        self._home = open_namespace("mnt")
 
     def serve(self) -> None:
         """Serve requests. Each response contains either an integer and descriptors, or an error message."""
@@ -199,7 +244,7 @@ class _Init:
         signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         signal.pthread_sigmask(signal.SIG_SETMASK, ())
-        socket.send_fds(self._control, [pickle.dumps(0)], [_open_namespace("pid"), kernel.pidfd_open(1)])
+        channel.send(self._control, 0, [open_namespace("pid"), kernel.pidfd_open(1)])
         poll = select.poll()
         poll.register(self._control, select.POLLIN)
         poll.register(wakeup, select.POLLIN)
@@ -208,40 +253,55 @@ class _Init:
                 os.read(wakeup, 4096)
                 self._reap()
                 continue
-            _, descriptors, _, _ = socket.recv_fds(self._control, 1, _MAX_DESCRIPTORS)
-            if not descriptors:
+            request, descriptors = channel.receive(self._control)
+            if request is None:
                 return
-            self._answer(descriptors)
+            self._answer(request, descriptors)
 
-    def _answer(self, descriptors: list[int]) -> None:
+    def remove_cgroups(self) -> None:
+        """Kill all processes of a lab with booted nodes, and remove their cgroups."""
+        if self._cgroups is not None:
+            assert os.getpid() == 1  # so the signal reaches only the lab's PID namespace
+            with suppress(ProcessLookupError):
+                os.kill(-1, signal.SIGKILL)
+            with suppress(ChildProcessError):
+                while True:
+                    os.wait()
+            self._cgroups.remove()
+
+    def _answer(self, request: InitRequest, descriptors: list[int]) -> None:
         try:
-            for descriptor in descriptors:
-                os.set_inheritable(descriptor, False)
-            data = os.pread(descriptors[0], os.fstat(descriptors[0]).st_size, 0)
-            number, returned = self._handle(pickle.loads(data), descriptors[1:])  # noqa: S301  from our parent
-            socket.send_fds(self._control, [pickle.dumps(number)], returned)
+            channel.send(self._control, *self._handle(request, descriptors))
         except OSError as error:
-            self._control.send(pickle.dumps(describe(error)))
+            channel.send(self._control, describe(error))
         except ValueError as error:  # such as a null byte in an argument
-            self._control.send(pickle.dumps(str(error)))
+            channel.send(self._control, str(error))
         finally:
             for descriptor in descriptors:
                 os.close(descriptor)
 
     def _handle(self, request: InitRequest, descriptors: list[int]) -> tuple[int, list[int]]:
+        """Return the response to a request. The caller closes ``descriptors`` after it has responded."""
+        if isinstance(request, CreateSandbox):
+            made = self._create(request, descriptors[0])
+            return 0, [made[kind] for kind in CREATED_KINDS]
+        self._enter(request.host if isinstance(request, StartProgram) else request.device)
         match request:
-            case CreateSandbox():
-                made = self._create(request, descriptors[0])
-                return 0, [made[kind] for kind in CREATED_KINDS]
             case WriteFiles():
-                self._enter(request.device)
                 files = {file: content.encode() for file, content in request.files.items()}
                 self._add_paths(request.device, (), files)
             case StartProgram():
-                return self._start(request, descriptors), []
-            case SignalGroup():
-                with suppress(ProcessLookupError):
-                    os.killpg(request.group, request.number)
+                return self._start(request, descriptors)
+            case EnterContainer():
+                joined = self._require_container(request.device, descriptors[0]).namespaces
+                return 0, [joined[kind] for kind in CONTAINER_KINDS if kind in joined]
+            case CheckContainer():
+                return int(self._running_container(request.device) is not None), []
+            case OpenFile():
+                descriptors.append(os.open(request.path, request.flags | os.O_NONBLOCK | os.O_NOCTTY, 0o644))
+                return 0, descriptors
+            case SignalOne():
+                self._signal_one(request)
             case SignalAll():
                 self._signal_all(request)
         return 0, []
@@ -273,8 +333,9 @@ class _Init:
         if request.image is not None:
             mounts.restore_run_folders()
             Path(request.image.process.directory).mkdir(parents=True, exist_ok=True)
-            with suppress(OSError):  # as in Docker, an image's user may bind any port
-                _UNPRIVILEGED_PORTS.write_bytes(b"0")
+            for name, value in _CONTAINER_SYSCTLS if request.image.system is None else ():
+                with suppress(OSError):
+                    Path("/proc/sys/net/ipv4", name).write_bytes(value)
         standard = () if self._settings is None else ("/var/lib/corosync", "/run/lock")
         for folder in (*standard, *request.private):
             self._disks[device].add_directory(Path(folder))
@@ -285,7 +346,9 @@ class _Init:
             for kind, folder in (("proc", "/proc"), ("sysfs", "/sys")):
                 with suppress(OSError):  # not allowed in a container that masks parts of them
                     kernel.mount(kind, folder, kind)
-        self._namespaces[device] = {kind: _open_namespace(kind) for kind in ("net", *CREATED_KINDS)}
+        self._namespaces[device] = {kind: open_namespace(kind) for kind in ("net", *CREATED_KINDS)}
+        if request.image and not request.image.system and (container := self._running_container(device)):
+            container.change_image(request.image.process)
         return self._namespaces[device]
 
     def _create_disk(self, request: CreateSandbox) -> None:
@@ -296,8 +359,10 @@ class _Init:
         for folder in _VOLATILE if request.image else (*_VOLATILE, *state):
             disk.mounts.replace_directory(Path(folder))
         OWN_FILES.mkdir()
-        disk.add_file(Path("/etc/hosts"), self._hosts.encode())
-        if request.image or Path("/etc/hostname").exists():
+        overridden = {file.path for file in disk.system.files} if disk.system else set()
+        if "/etc/hosts" not in overridden:
+            disk.add_file(Path("/etc/hosts"), self._hosts.encode())
+        if "/etc/hostname" not in overridden and (request.image or Path("/etc/hostname").exists()):
             disk.add_file(Path("/etc/hostname"), f"{request.device}\n".encode())
         self._disks[request.device] = disk
 
@@ -308,15 +373,19 @@ class _Init:
         for descriptor in self._namespaces.pop(request.device).values():
             os.close(descriptor)
         if not request.is_running:
+            self._close_container(request.device)
             disk.mounts.remove_other_mounts()
+            if disk.image is not None:
+                kernel_folders.clean_dev()
             for folder in _VOLATILE:
                 disk.mounts.empty_directory(Path(folder).resolve())
         if request.image == disk.image:
             return
+        devices = () if disk.image is None else (kernel_folders.DEV,)
         disk.image = request.image
         os.umask(_IMAGE_UMASK)
         # Running programs stay in the old mount namespace, and share these directories with the new programs.
-        with image_root.cloned_mounts((*map(Path, _VOLATILE), *disk.directories)) as kept:
+        with image_root.cloned_mounts((*devices, *map(Path, _VOLATILE), *disk.directories)) as kept:
             self._enter_new_root(disk)
             image_root.attach_all(kept)
         for file, content in disk.files.items():
@@ -327,9 +396,8 @@ class _Init:
         kernel.setns(self._home, kernel.CLONE_NEWNS)
         kernel.unshare(kernel.CLONE_NEWNS)
         if disk.image is not None:
-            disk.mounts.enter_image(
-                disk.image.root, () if self._settings is None else self._settings.requested
-            )
+            requested = () if self._settings is None else self._settings.requested
+            disk.mounts.enter_image(disk.image.root, requested, disk.system)
 
     def _add_paths(self, device: str, directories: Sequence[str], files: Mapping[str, bytes]) -> None:
         """Add private directories and files to the sandbox that this process has entered."""
@@ -342,61 +410,79 @@ class _Init:
             for file, content in files.items():
                 disk.add_file(Path(file), content)
 
-    def _start(self, request: StartProgram, streams: list[int]) -> int:
-        """Start a program in its own process group, and return its process ID."""
-        assert self._settings is not None
-        self._enter(request.host)
-        self._add_paths(request.host, request.private, request.files)
-        image = self._disks[request.host].image
-        process = None if image is None else image.process
-        defaults = process or self._settings
-        os.chdir(defaults.directory)
-        return spawn(request.argv, {**defaults.environment, **request.environment}, streams, process)
+    def _start(self, program: StartProgram, descriptors: list[int]) -> tuple[int, list[int]]:
+        """Start a program in its own process group. The result is its process ID.
+
+        ``descriptors`` are the three streams, and the console of a node with an image. The response for the
+        init system of a booted node contains its process descriptor.
+        """
+        streams = descriptors[:3]
+        self._add_paths(program.host, program.private, program.files)
+        image = self._disks[program.host].image
+        defaults = self._settings if image is None else image.process
+        assert defaults is not None
+        environment = {**defaults.environment, **program.environment}
+        start = spawn
+        if image is None:
+            os.chdir(defaults.directory)
+        else:
+            container = self._require_container(program.host, descriptors[3], for_command=program.is_command)
+            if program.is_command and not container.has_command:
+                process = container.run_command(program.argv, environment, streams)
+                return process, [container.pidfd] if image.system else []
+            start = container.spawn
+        self._programs.next_label()
+        process = start(program.argv, environment, streams)
+        self._programs.add(process)
+        return process, []
+
+    def _require_container(self, device: str, console: int, *, for_command: bool = False) -> Container:
+        """Return the container of a device with an image, and create it if necessary."""
+        container = self._running_container(device)
+        # A placeholder has given up the privileges that it would need to enter another image.
+        if container and not (for_command and container.has_old_image and not container.has_command):
+            return container
+        self._close_container(device)
+        image = self._disks[device].image
+        assert image is not None
+        with ExitStack() as stack:
+            cgroup = None
+            if image.system is not None:
+                if not for_command:
+                    raise OSError(errno.ESRCH, "the node's init system is not running")
+                self._cgroups = self._cgroups or cgroups.LabCgroups()
+                cgroup = self._cgroups.create()
+                stack.callback(os.close, cgroup)
+            self._programs.next_label()
+            container = self._containers[device] = Container(image.process, console, cgroup)
+        self._programs.add(container.pid)
+        return container
+
+    def _running_container(self, device: str) -> Container | None:
+        container = self._containers.get(device)
+        return container if container and container.is_running() else None
+
+    def _close_container(self, device: str) -> None:
+        if device in self._containers:
+            self._containers.pop(device).close()
+
+    def _signal_one(self, request: SignalOne) -> None:
+        container = self._containers.get(request.device)
+        is_process_1 = container is not None and container.pid == request.program
+        self._programs.signal_program(request.program, request.number, is_process_1=is_process_1)
+        if is_process_1 and request.number == signal.SIGKILL:
+            self._close_container(request.device)  # the next program may start before the signal takes effect
 
     def _signal_all(self, request: SignalAll) -> None:
-        """Signal the processes of a sandbox, including daemons that have left their process group.
-
-        Parents are stopped before their children and continued after them, so that a shell does not take the
-        pause for job control.
-        """
-        self._enter(request.device)
-        if os.readlink("/proc/self") != "1":  # noqa: PTH115  /proc shows another namespace's process IDs
+        """Signal the processes of a sandbox, including those that the lab has not started."""
+        if not process_table.is_visible():
             raise OSError(errno.EPERM, "cannot list the processes, because this host forbids mounting /proc")
         freezes = request.number == signal.SIGSTOP
         with suppress(OSError):  # a program may have emptied /run
             if freezes:
                 Path(PAUSE_MARKER).touch()
         # A packet capture shares only the network namespace, and must keep running.
-        own = {kind: os.fstat(self._namespaces[request.device][kind]).st_ino for kind in CREATED_KINDS}
-        seen, members = {1}, set[int]()
-        while found := set(map(int, filter(str.isdigit, os.listdir("/proc")))) - seen:  # noqa: PTH208
-            seen |= found
-            before = len(members)
-            for process in sorted(found):
-                if _is_member(process, own, members):
-                    members.add(process)
-            for process in sorted(found & members, reverse=request.number == signal.SIGCONT):
-                with suppress(ProcessLookupError):
-                    if os.getpgid(process) not in request.spared:
-                        os.kill(process, request.number)
-            # A process may have forked before it was frozen or killed. After other signals, it is allowed to.
-            if len(members) == before or request.number not in {signal.SIGSTOP, signal.SIGKILL}:
-                break
+        own = {kind: self._namespaces[request.device][kind] for kind in CREATED_KINDS}
+        self._programs.signal_sandbox(own, request.number, request.spared)
         if not freezes:
             Path(PAUSE_MARKER).unlink(missing_ok=True)
-
-
-def _is_member(process: int, namespaces: Mapping[str, int], members: Container[int]) -> bool:
-    """Return whether a process shares a namespace with a sandbox, or is a child of one of its members."""
-    folder = Path(f"/proc/{process}")
-    try:
-        if any((folder / "ns" / kind).stat().st_ino == inode for kind, inode in namespaces.items()):
-            return True
-        parent = (folder / "stat").read_bytes().rpartition(b")")[2].split()[1]
-    except OSError:
-        return False
-    return int(parent) in members
-
-
-def _open_namespace(kind: str) -> int:
-    return os.open(f"/proc/self/ns/{kind}", os.O_RDONLY | os.O_CLOEXEC)

@@ -8,16 +8,16 @@ The installed corosync uses the same files, but is a child of the lab (see ``iso
 
 All sandboxes share one PID namespace, whose init process creates the sandboxes. The init process exits when
 the lab's process exits for any reason, and the kernel then kills every program in the namespace.
+The programs of a device with an image run in a nested PID namespace (see ``container``).
 """
 
 from __future__ import annotations
 
 import os
-import pickle
 import select
 import signal
-import socket
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.engine.common.programs import (
@@ -33,10 +33,11 @@ from multicast_harness._internal.plan.types.devices import HostFiles
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync_fields import CONFIG_FILE
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
+from . import cgroups, channel
 from . import sandbox_init as init
+from .image_root import BootedSystem, NodeFile
 
 _RESPONSE_TIMEOUT_S = 10.0
-_MESSAGE_SIZE = 1 << 16
 _COROSYNC_FOLDERS = ("/etc/corosync", "/var/lib/corosync")
 SANDBOX_HINT = (
     "use a kernel with CONFIG_PID_NS and CONFIG_UTS_NS; in a container, also grant permission to mount "
@@ -58,7 +59,7 @@ class Sandboxes:
     ) -> None:
         """Initialise the sandbox manager. ``hosts`` is the content of /etc/hosts in every sandbox.
 
-        ``settings`` is required for ``start``.
+        ``settings`` is required to start a program on a device without an image.
         """
         self._hosts = hosts
         self._settings = settings
@@ -71,12 +72,19 @@ class Sandboxes:
         self._cluster_nodes: set[str] = set()
         self._in_use: set[str] = set()
         """The devices on which a user program may have started since the last boot."""
+        self._systems: dict[str, BootedSystem] = {}
+        self._entered: list[int] = []
+        """The descriptors of a container that the last call of ``enter`` has returned."""
+        self._consoles: dict[str, int] = {}
+        self.open_console: Callable[[str], int] = lambda _: os.open(os.devnull, os.O_WRONLY)
+        """Opens the file that receives the output to /proc/1/fd while a device runs no command."""
 
     @classmethod
     def for_plan(
         cls, plan: Plan, settings: ProgramSettings | None, images: Mapping[str, PreparedImage]
     ) -> Sandboxes:
         """Return sandboxes that contain a plan's host names, and the initial image and files of each host."""
+        cgroups.remove_abandoned_on_host()
         sandboxes = cls(hosts_file(plan), settings, images)
         for cluster in installed_clusters(plan):
             sandboxes._cluster_nodes.update(plan.host(name).owner for name in cluster.hosts)
@@ -92,6 +100,14 @@ class Sandboxes:
             raise LabError(f"the image {image} has not been prepared for this lab")
         self._installed[device] = self.images[image]
 
+    def declare_system(self, device: str, files: Sequence[NodeFile], shared: Sequence[Path] = ()) -> None:
+        """Make a device a booted node, before its sandbox is first used.
+
+        ``files`` override the image, and ``shared`` lists the only host paths that the node sees.
+        """
+        self._systems[device] = BootedSystem(tuple(files), tuple(shared))
+        self._cluster_nodes.discard(device)  # its own files configure corosync
+
     def image_of(self, device: str) -> PreparedImage | None:
         """Return the current image of a device, or None if the device uses the host's files."""
         return self._installed.get(device)
@@ -102,30 +118,52 @@ class Sandboxes:
         if device in self._cluster_nodes:  # the node writes this file itself, with the lab's log settings
             self._unwritten[device].pop(CONFIG_FILE, None)
         if device in self._in_use and (pending := self._unwritten.pop(device)):
-            result, _ = self._process.ask(init.WriteFiles(device, pending))
-            if isinstance(result, str):
-                raise LabError(f"cannot write the files of {device}: {result}")
+            self._require(init.WriteFiles(device, pending), f"cannot write the files of {device}")
+
+    def open_file(self, device: str, path: str, flags: int = os.O_RDONLY) -> int:
+        """Open a path in an existing sandbox, and return a descriptor that the caller must close."""
+        return self._require(init.OpenFile(device, path, flags), f"cannot open a file of {device}")[0]
 
     def enter(self, device: str, network: int) -> dict[str, int]:
-        """Return the namespace file descriptors of a device's sandbox, keyed by namespace type.
+        """Return the namespace file descriptors for a program on a device, keyed by namespace type.
 
-        The caller must not close the descriptors. Raises HostError if the kernel cannot provide the
-        namespaces.
+        The descriptors are valid until the next call, and the caller must not close them. Raises HostError if
+        the kernel cannot provide the namespaces.
         """
+        console = self._prepare(device, network)
+        self._close_entered()
+        if console:
+            self._entered = self._require(init.EnterContainer(device), f"cannot enter {device}", console)
+        container = dict(zip(init.CONTAINER_KINDS, self._entered, strict=False))
+        return {"pid": self.process_namespace, "net": network, **self._made[device], **container}
+
+    @property
+    def process_namespace(self) -> int:
+        """The descriptor of the PID namespace whose processes end with the lab."""
+        return self._process.namespace
+
+    def _prepare(self, device: str, network: int) -> list[int]:
+        """Prepare a device's sandbox for a user program. Return its console if the device has an image."""
         self.mount_namespace(device, network)
         self._in_use.add(device)
         self.write_files(device)
-        return {"pid": self._process.namespace, "net": network, **self._made[device]}
+        if self.image_of(device) is None:
+            return []
+        if device not in self._consoles:
+            self._consoles[device] = self.open_console(device)
+        return [self._consoles[device]]
 
     def mount_namespace(self, device: str, network: int) -> int:
-        """Like ``enter``, but return only the mount namespace, for a tool that the lab itself supervises."""
+        """Return the mount namespace with a device's files, for a tool that the lab itself supervises."""
         image = self.image_of(device)
         if device not in self._made or image != self._mounted[device]:
             request = init.CreateSandbox(
                 device,
                 image=None
                 if image is None
-                else init.NodeImage(image.root, ImageProcess.for_node(image, device)),
+                else init.NodeImage(
+                    image.root, ImageProcess.for_node(image, device), self._systems.get(device)
+                ),
                 private=_COROSYNC_FOLDERS if device in self._cluster_nodes else (),
                 is_running=device in self._made,
             )
@@ -140,33 +178,56 @@ class Sandboxes:
         return self._made[device]["mnt"]
 
     def start(self, request: StartProgram, network: int, streams: Sequence[int]) -> int:
-        """Start a program with the given standard streams, and return the ID of its process group.
+        """Start a program with the given standard streams, and return its process ID.
 
+        The command of an image becomes process 1, unless the device is booted or already runs a command.
         Raises ProgramStartError if the program cannot be started.
         """
-        self.enter(request.host, network)
-        result, _ = self._process.ask(request, streams)
-        if isinstance(result, str):
-            place = "in the image of" if self.image_of(request.host) else "on"
-            raise ProgramStartError(f"cannot start {request.program} {place} {request.host}: {result}")
-        return result
+        if request.host in self._systems:
+            request = replace(request, is_command=False)
+        return self._start(request, network, streams)[0]
 
-    def signal(self, group: int, number: int) -> None:
-        """Send a signal to a process group that ``start`` created."""
-        result, _ = self._process.ask(init.SignalGroup(group, number))
+    def boot(self, request: StartProgram, network: int, streams: Sequence[int]) -> int:
+        """Start the init system of a booted node. Return a process descriptor that the caller must close."""
+        if not cgroups.is_available():
+            raise HostError(
+                f"cannot boot {request.host} without cgroups",
+                "run mcast kernel build and use virtual time, or run as root on a kernel with cgroup v2",
+            )
+        return self._start(replace(request, is_command=True), network, streams)[1][0]
+
+    def _start(self, request: StartProgram, network: int, streams: Sequence[int]) -> tuple[int, list[int]]:
+        name, device = request.program, request.host
+        console = self._prepare(device, network)
+        result, descriptors = self._process.ask(request, [*streams, *console])
         if isinstance(result, str):
-            raise LabError(f"cannot send signal {number}: {result}")
+            place = "in the image of" if self.image_of(device) else "on"
+            raise ProgramStartError(f"cannot start {name} {place} {device}: {result}")
+        return result, descriptors
+
+    def has_lost_process_1(self, device: str) -> bool:
+        """Return whether process 1 of a device with an image has exited, and has not been replaced."""
+        return device in self._consoles and not self._process.ask(init.CheckContainer(device))[0]
+
+    def signal(self, device: str, program: int, number: int) -> None:
+        """Signal a program that ``start`` created. SIGKILL, SIGSTOP and SIGCONT reach all its descendants."""
+        self._require(init.SignalOne(device, program, number), f"cannot send signal {number}")
 
     def kill_all(self, device: str) -> None:
         """Kill every process on a device."""
         self.signal_all(device, signal.SIGKILL)
 
     def signal_all(self, device: str, number: int, spared: tuple[int, ...] = ()) -> None:
-        """Send a signal to every process on a device, except to the process groups in ``spared``."""
+        """Send a signal to every process on a device, except to those of the programs in ``spared``."""
         if device in self._in_use:
-            result, _ = self._process.ask(init.SignalAll(device, number, spared))
-            if isinstance(result, str):
-                raise LabError(f"cannot signal the processes of {device}: {result}")
+            self._require(init.SignalAll(device, number, spared), f"cannot signal the processes of {device}")
+
+    def _require(self, request: init.InitRequest, problem: str, descriptors: Sequence[int] = ()) -> list[int]:
+        """Send a request, and return the descriptors of the response. Raises LabError."""
+        result, returned = self._process.ask(request, descriptors)
+        if isinstance(result, str):
+            raise LabError(f"{problem}: {result}")
+        return returned
 
     def discard(self, device: str) -> None:
         """Release a device's sandbox. The next call of ``enter`` creates the sandbox of a booted device."""
@@ -176,6 +237,10 @@ class Sandboxes:
     def _close_namespaces(self, device: str) -> None:
         for descriptor in self._made.pop(device, {}).values():
             os.close(descriptor)
+
+    def _close_entered(self) -> None:
+        while self._entered:
+            os.close(self._entered.pop())
 
     def exits_fileno(self) -> int:
         """Return a file descriptor that is readable while exit reports are pending for ``exits``."""
@@ -199,10 +264,13 @@ class Sandboxes:
     def close(self) -> None:
         """Terminate all programs in the sandboxes and release the namespaces."""
         if self._init is not None:
-            self._init.close(wait=self._settings is not None)
+            self._init.close(wait=self._settings is not None or bool(self._systems))
             self._init = None
         for device in tuple(self._made):
             self.discard(device)
+        self._close_entered()
+        while self._consoles:
+            os.close(self._consoles.popitem()[1])
 
     @property
     def _process(self) -> _InitProcess:
@@ -225,8 +293,8 @@ class _InitProcess:
     """The lab's connection to the init process of the sandboxes."""
 
     def __init__(self, hosts: str, settings: ProgramSettings | None, read_only: Sequence[Path]) -> None:
-        self._control, control = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        self.exits, exits = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        self._control, control = channel.create_pair()
+        self.exits, exits = channel.create_pair()
         # Unsharing a PID namespace affects all future children, so do it in a short-lived child process.
         between = os.fork()
         if not between:
@@ -235,7 +303,7 @@ class _InitProcess:
                 if not os.fork():
                     init.run(control, exits, hosts, settings, read_only)
             except OSError as error:
-                control.send(pickle.dumps(init.describe(error)))
+                channel.send(control, init.describe(error))
             finally:
                 os._exit(0)
         control.close()
@@ -252,22 +320,17 @@ class _InitProcess:
 
     def ask(self, request: init.InitRequest, descriptors: Sequence[int] = ()) -> tuple[int | str, list[int]]:
         """Send a request. Return the result or an error message, and the descriptors of the response."""
-        with os.fdopen(kernel.memfd_create("request"), "wb") as file:
-            file.write(pickle.dumps(request))
-            file.flush()
-            socket.send_fds(self._control, [b"?"], [file.fileno(), *descriptors])
+        channel.send(self._control, request, descriptors)
         return self._receive()
 
     def _receive(self) -> tuple[int | str, list[int]]:
         try:
-            response, descriptors, _, _ = socket.recv_fds(
-                self._control, _MESSAGE_SIZE, len(init.CREATED_KINDS)
-            )
+            response, descriptors = channel.receive(self._control)
         except TimeoutError:
             return "the sandbox process did not respond", []
-        if not response:
+        if response is None:
             return "the sandbox process exited", []
-        return pickle.loads(response), descriptors  # noqa: S301  from our own child
+        return response, descriptors
 
     def close(self, *, wait: bool) -> None:
         """Make the process exit. If ``wait`` is true, wait until the kernel has killed all programs."""

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import errno
 import os
 import signal
-from collections.abc import Mapping, Sequence
+import socket
+from collections.abc import Callable, Mapping, Sequence
 from typing import NoReturn
 
-from multicast_harness._internal.engine.control.image_process import ImageProcess
+from . import channel
 
 IGNORED_SIGNALS = (
     signal.SIGINT,
@@ -21,51 +21,67 @@ IGNORED_SIGNALS = (
 """The signals that the init process ignores. A program starts with their default actions."""
 
 
-def spawn(
-    argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int], image: ImageProcess | None
-) -> int:
+def spawn(argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
     """Start a program in its own process group, and return its process ID. Raises OSError."""
-    if image is None or image.is_root:
-        os.environ["PATH"] = environment.get("PATH", os.defpath)  # posix_spawnp searches the caller's PATH
-        return os.posix_spawnp(
-            argv[0],
-            tuple(argv),
-            environment,
-            file_actions=[(os.POSIX_SPAWN_DUP2, stream, number) for number, stream in enumerate(streams)],
-            setpgroup=0,
-            setsigdef=IGNORED_SIGNALS,
-        )
-    # posix_spawn is faster than fork, but cannot change the user.
-    reader, writer = os.pipe()
-    with os.fdopen(reader, "rb") as errors:
+    os.environ["PATH"] = environment.get("PATH", os.defpath)  # posix_spawnp searches the caller's PATH
+    return os.posix_spawnp(
+        argv[0],
+        tuple(argv),
+        environment,
+        file_actions=[(os.POSIX_SPAWN_DUP2, stream, number) for number, stream in enumerate(streams)],
+        setpgroup=0,
+        setsigdef=IGNORED_SIGNALS,
+    )
+
+
+def fork(function: Callable[[socket.socket], None]) -> tuple[int, socket.socket]:
+    """Call a function in a child. Return the child's process ID, and a channel that receives its error."""
+    ours, theirs = channel.create_pair()
+    with theirs:
+        if child := os.fork():
+            return child, ours
         try:
-            if not (child := os.fork()):
-                _execute_as_user(argv, environment, streams, image, writer)
+            signal.set_wakeup_fd(-1)
+            function(theirs)
+        except (OSError, ValueError) as error:
+            channel.send(theirs, error)
         finally:
-            os.close(writer)
-        if number := errors.read():
-            raise OSError(int(number), os.strerror(int(number)), argv[0])
-    return child
+            os._exit(1)
 
 
-def _execute_as_user(
-    argv: Sequence[str],
-    environment: Mapping[str, str],
-    streams: Sequence[int],
-    image: ImageProcess,
-    errors: int,
-) -> NoReturn:
-    """Execute a program. If that fails, write the error number to ``errors`` and exit."""
+def execute(argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> NoReturn:
+    """Replace this process with a program. Raises OSError."""
+    for number in (*IGNORED_SIGNALS, signal.SIGCHLD):
+        signal.signal(number, signal.SIG_DFL)
+    redirect(streams)
     try:
-        os.setpgid(0, 0)
-        for ignored in IGNORED_SIGNALS:
-            signal.signal(ignored, signal.SIG_DFL)
-        for number, stream in enumerate(streams):
-            os.dup2(stream, number)
-            os.fchown(number, image.owner[0], -1)  # many images open /dev/stdout as their log file
-        image.become_user()
         os.execvpe(argv[0], tuple(argv), environment)  # noqa: S606  the user's own command
-    except (OSError, ValueError) as error:
-        os.write(errors, b"%d" % getattr(error, "errno", errno.EINVAL))
-    finally:
-        os._exit(1)
+    except OSError as error:
+        raise OSError(error.errno, error.strerror, argv[0]) from None  # not the last folder of PATH
+
+
+def wait_for_execution(child: socket.socket) -> None:
+    """Wait until a child of ``fork`` has executed its program, or raise the child's error."""
+    error, _ = channel.receive(child)
+    if error is not None:
+        raise error
+
+
+def redirect(streams: Sequence[int]) -> None:
+    """Replace the standard streams of this process."""
+    for number, stream in enumerate(streams):
+        os.dup2(stream, number)
+
+
+def close_all_but(*kept: int) -> None:
+    """Close inherited descriptors, which would otherwise keep namespaces and socket names alive."""
+    first = 3
+    for descriptor in sorted(kept):
+        os.closerange(first, descriptor)
+        first = descriptor + 1
+    os.closerange(first, os.sysconf("SC_OPEN_MAX"))
+
+
+def open_namespace(kind: str) -> int:
+    """Return a descriptor of one of this process's namespaces."""
+    return os.open(f"/proc/self/ns/{kind}", os.O_RDONLY | os.O_CLOEXEC)

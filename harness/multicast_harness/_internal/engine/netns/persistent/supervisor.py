@@ -33,6 +33,7 @@ from ..recording.clock import Clock
 from .node_power import NodePower
 from .output import MAX_LINE_LENGTH, LineSplitter
 
+KILLED_WITH_PROCESS_1 = "was killed by the exit of its node's process 1"
 _READ_SIZE = 1 << 16
 _MAX_DRAIN_READS = 64
 """The maximum number of reads when draining a stream. It is reached only if a process keeps writing."""
@@ -55,6 +56,8 @@ class _Process:
     group: int
     may_exit: bool
     stop_signal: int
+    is_command: bool = False
+    has_terminal: bool = False
     streams: list[_Stream] = field(default_factory=list)
     printed: int = 0
     is_running: bool = True
@@ -69,7 +72,6 @@ class _Stream:
     process: _Process
     descriptor: int
     is_stderr: bool
-    is_terminal: bool
     lines: LineSplitter
     last_read_s: float = 0.0
     is_timer_set: bool = False
@@ -95,6 +97,9 @@ class Supervisor:
         self._sandboxes = power.sandboxes
         self.power = power
         self._processes: list[_Process] = []
+        self._consoles: dict[str, _Process] = {}
+        """The placeholder for process 1 on each host with an image."""
+        self._sandboxes.open_console = self._open_console
         self._exits: int | None = None
         if settings.heartbeat is not None:
             self._beat()
@@ -109,7 +114,7 @@ class Supervisor:
         if not request.argv:
             if image is None or not image.command:
                 raise ProgramStartError(f"the image of {request.host} has no command; specify the program")
-            request = replace(request, argv=image.command)
+            request = replace(request, argv=image.command, is_command=True)
         identity = {PROGRAM_VARIABLE: f"{request.program} on {request.host}", "MCAST_NODE": request.host}
         request = replace(request, environment={**request.environment, **identity})
         at_s = self._clock.now()
@@ -132,30 +137,21 @@ class Supervisor:
             host=request.host,
             group=group,
             may_exit=request.may_exit,
+            is_command=request.is_command,
+            has_terminal=request.terminal,
             stop_signal=image.stop_signal if image and request.argv == image.command else signal.SIGTERM,
         )
         self._processes.append(process)
         command = " ".join(redact_command(request.argv))
         self._emit(ProgramStarted(at_s=at_s, program=request.program, host=request.host, command=command))
-        # The caller receives the output of a pipe unchanged, so only the output limit ends a line there.
-        max_length = MAX_LINE_LENGTH if request.terminal else self._settings.output_limit
-        for number, (reader, _) in enumerate(pairs):
-            stream = _Stream(
-                is_terminal=request.terminal,
-                process=process,
-                descriptor=reader,
-                is_stderr=number == 1,
-                lines=LineSplitter(max_length),
-            )
-            process.streams.append(stream)
-            os.set_blocking(reader, False)
-            self._loop.watch(reader, partial(self._on_readable, stream))
+        for reader, _ in pairs:
+            self._add_stream(process, reader)
         if self._exits is None:
             self._exits = self._sandboxes.exits_fileno()
             self._loop.watch(self._exits, self._record_exits)
 
     def signal(self, program: str, host: str, number: int) -> None:
-        """Signal a program's process group, if the program is running.
+        """Signal a program, if it is running.
 
         If the signal is a termination signal, the program's subsequent exit is recorded as expected. On a
         paused host, every signal except SIGKILL takes effect when the host resumes. The command of an image
@@ -165,13 +161,15 @@ class Supervisor:
         if (process := self._running(program, host)) is None:
             return
         if number != signal.SIGCONT:
-            self._sandboxes.signal(process.group, process.stop_signal if number == signal.SIGTERM else number)
+            self._sandboxes.signal(
+                host, process.group, process.stop_signal if number == signal.SIGTERM else number
+            )
         process.may_exit |= number in _ENDING_SIGNALS
         process.is_stopped |= number == signal.SIGSTOP
         if number == signal.SIGCONT or number in _ENDING_SIGNALS:  # a paused program must see the signal
             process.is_stopped = False
             if not self.power.describe_obstacle(host):
-                self._sandboxes.signal(process.group, signal.SIGCONT)
+                self._sandboxes.signal(host, process.group, signal.SIGCONT)
 
     def follow(self, action: Action) -> None:
         """Apply a timeline action's effect on the programs, if it has one."""
@@ -184,15 +182,15 @@ class Supervisor:
         spared = [process for process in self._processes if process.is_stopped]
         if action.kind is ActionKind.SHUTDOWN:
             on_host = [each for each in self._processes if each.host == action.target and each.is_running]
-            spared = [process for process in on_host if process.stop_signal != signal.SIGTERM]
+            spared = [each for each in on_host if each.is_command or each.stop_signal != signal.SIGTERM]
             for process in spared:
-                self._sandboxes.signal(process.group, process.stop_signal)
+                self._sandboxes.signal(process.host, process.group, process.stop_signal)
         self.power.follow(action, tuple(process.group for process in spared))
 
     def flush(self) -> None:
         """Record all exits and all output so far, including unfinished lines."""
         self._record_exits()
-        for process in self._processes:
+        for process in (*self._consoles.values(), *self._processes):
             self._drain(process)
 
     def has_paused_program(self, host: str) -> bool:
@@ -207,7 +205,7 @@ class Supervisor:
             if self._exits is not None:
                 self._loop.unwatch(self._exits)
             self._sandboxes.close()
-            for process in self._processes:
+            for process in (*self._consoles.values(), *self._processes):
                 for stream in tuple(process.streams):
                     self._close_stream(stream)
 
@@ -226,10 +224,22 @@ class Supervisor:
         for group, status in () if self._exits is None else self._sandboxes.exits():
             for process in self._processes:
                 if process.group == group and process.is_running:
+                    if process.host in self._consoles:
+                        self._drain(self._consoles[process.host])
                     self._drain(process)
-                    problem = KILLED_BY_RESET if process.is_reset else "exited unexpectedly"
-                    self._record_exit(process, status, "" if process.may_exit else problem)
+                    self._record_exit(process, status, self._describe_exit(process, status))
         self._processes = [process for process in self._processes if process.is_running or process.streams]
+
+    def _describe_exit(self, process: _Process, status: int) -> str:
+        """Return the problem that an exit represents, or an empty string if the exit is expected."""
+        if process.may_exit:
+            return ""
+        if process.is_reset:
+            return KILLED_BY_RESET
+        is_killed = status == -signal.SIGKILL and not process.is_command
+        if is_killed and self._sandboxes.has_lost_process_1(process.host):
+            return KILLED_WITH_PROCESS_1
+        return "exited unexpectedly"
 
     def _record_exit(self, process: _Process, status: int, problem: str) -> None:
         if process.is_running or problem == self._overflow:
@@ -249,6 +259,28 @@ class Supervisor:
         return f"{OUTPUT_LIMIT_EXCEEDED} of {self._settings.output_limit} bytes"
 
     # --- output -------------------------------------------------------------------------------------------
+
+    def _open_console(self, host: str) -> int:
+        reader, writer = os.pipe()
+        os.fchmod(writer, 0o666)  # any user of the image may open /proc/1/fd/1
+        self._consoles[host] = _Process(
+            program="", host=host, group=0, may_exit=True, stop_signal=0, has_terminal=True
+        )
+        self._add_stream(self._consoles[host], reader)
+        return writer
+
+    def _add_stream(self, process: _Process, reader: int) -> None:
+        # The caller receives the output of a pipe unchanged, so only the output limit ends a line there.
+        max_length = MAX_LINE_LENGTH if process.has_terminal else self._settings.output_limit
+        stream = _Stream(
+            process=process,
+            descriptor=reader,
+            is_stderr=bool(process.streams),
+            lines=LineSplitter(max_length),
+        )
+        process.streams.append(stream)
+        os.set_blocking(reader, False)
+        self._loop.watch(reader, partial(self._on_readable, stream))
 
     def _on_readable(self, stream: _Stream) -> None:
         self._read(stream)
@@ -296,13 +328,20 @@ class Supervisor:
             self._record(stream, text, partial=True)
 
     def _record(self, stream: _Stream, text: str, *, partial: bool) -> None:
-        process = stream.process
+        host = stream.process.host
+        writers = [stream.process]
+        if stream.process is self._consoles.get(host):  # any program on the host may have written the line
+            writers = [each for each in self._processes if each.host == host and each.has_terminal]
+        for process in writers:
+            self._record_for(process, stream, text, partial=partial)
+
+    def _record_for(self, process: _Process, stream: _Stream, text: str, *, partial: bool) -> None:
         if process.printed > self._settings.output_limit:
             return
         process.printed += max(len(text), _MIN_LINE_COST)
         if process.printed > self._settings.output_limit:
             # If output were discarded silently, a check that a line is absent could wrongly pass.
-            self._sandboxes.signal(process.group, signal.SIGKILL)
+            self._sandboxes.signal(process.host, process.group, signal.SIGKILL)
             self._record_exit(process, -signal.SIGKILL, self._overflow)
             for other in tuple(process.streams):
                 self._close_stream(other)
@@ -313,7 +352,7 @@ class Supervisor:
                 program=process.program,
                 host=process.host,
                 # Colour codes would prevent a pattern from matching the text that the user sees.
-                text=strip_controls(text).replace("\n", " ") if stream.is_terminal else text,
+                text=strip_controls(text).replace("\n", " ") if process.has_terminal else text,
                 partial=partial,
                 stderr=stream.is_stderr,
             )

@@ -1,0 +1,118 @@
+"""Create /dev, /proc and /sys for a node with an image."""
+
+from __future__ import annotations
+
+import os
+import stat
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+
+from multicast_harness._internal.engine.control import host_protection
+from multicast_harness._internal.engine.node_programs.isolation import WATCHDOG, is_virtual_time
+from multicast_harness._internal.net.sockets import system_calls as kernel
+
+DEV = Path("/dev")
+_DEVICES = ("null", "zero", "full", "random", "urandom", "tty", "net/tun")
+_FOLDERS = ("mqueue", "net", "pts", "shm")
+_LINKS = {
+    "fd": "/proc/self/fd",
+    "stdin": "/proc/self/fd/0",
+    "stdout": "/proc/self/fd/1",
+    "stderr": "/proc/self/fd/2",
+    "ptmx": "pts/ptmx",
+}
+_NODE_SETTINGS = ("/proc/sys/net", "/sys/devices/virtual/net")
+_GLOBAL_NETWORK_SETTINGS = (Path("/proc/sys/net/netfilter/nf_hooks_lwtunnel"),)
+"""The settings that every network namespace can write, although they apply to the whole kernel."""
+_LOCKED_FLAGS = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
+"""The flags that a user namespace cannot clear. statvfs(3) reports them with the same values."""
+
+
+def node_devices(*, is_booted: bool) -> list[Path]:
+    """Return those of the lab's devices that a node may use."""
+    devices = [DEV / name for name in _DEVICES]
+    if is_virtual_time():
+        devices.append(WATCHDOG)
+    elif host_protection.has_host_control() and not is_booted:
+        devices += [file for file in host_protection.host_files() if file.parent == DEV]
+    return devices
+
+
+def mount_dev(devices: Mapping[Path, int]) -> None:
+    """Mount a new /dev. ``devices`` has an unattached bind mount of each device."""
+    DEV.mkdir(exist_ok=True)
+    kernel.mount("tmpfs", str(DEV), "tmpfs", kernel.MS_NOSUID, "mode=755")
+    for name in _FOLDERS:
+        (DEV / name).mkdir()
+    (DEV / "shm").chmod(0o1777)
+    for name, target in _LINKS.items():
+        (DEV / name).symlink_to(target)
+    kernel.mount("devpts", "/dev/pts", "devpts", kernel.MS_NOSUID, "newinstance,ptmxmode=666,mode=620")
+    for path, tree in devices.items():
+        status = os.fstat(tree)
+        try:
+            os.mknod(path, status.st_mode, status.st_rdev)
+            path.chmod(stat.S_IMODE(status.st_mode))
+        except PermissionError:  # a user namespace cannot create devices
+            path.touch()
+            kernel.attach_mounts(tree, str(path))
+            _remount_read_only(path)  # the device still works, but the host's file keeps its owner and mode
+
+
+def clean_dev() -> None:
+    """Delete the sockets, links and files that programs have added to /dev, as a boot does."""
+    for entry in DEV.iterdir():
+        mode = entry.lstat().st_mode
+        if entry.name not in _LINKS and not stat.S_ISCHR(mode) and not stat.S_ISDIR(mode):
+            with suppress(OSError):  # the entry is a mount point
+                entry.unlink()
+
+
+def mount_for_container(*, is_booted: bool) -> None:
+    """Continue in a copy of the mount namespace, whose kernel folders show this process's namespaces."""
+    kernel.unshare(kernel.CLONE_NEWNS)
+    with host_protection.keeping_files_hidden():
+        _replace_mounts("proc", "/proc")
+        _replace_mounts("sysfs", "/sys")
+    with suppress(OSError):  # message queues are optional in the kernel
+        kernel.mount("mqueue", "/dev/mqueue", "mqueue", _LOCKED_FLAGS)
+    if is_booted or not host_protection.has_host_control():
+        _protect_global_settings()
+    if is_booted:
+        kernel.mount("cgroup2", "/sys/fs/cgroup", "cgroup2", _LOCKED_FLAGS)
+
+
+def make_read_only(path: Path) -> None:
+    """Protect a file or folder from changes in this mount namespace. The mounts below it stay writable."""
+    kernel.mount(str(path), str(path), None, kernel.MS_BIND | kernel.MS_REC)
+    _remount_read_only(path)
+
+
+def _remount_read_only(path: Path) -> None:
+    flags = kernel.MS_BIND | kernel.MS_REMOUNT | kernel.MS_RDONLY | os.statvfs(path).f_flag & _LOCKED_FLAGS
+    kernel.mount(None, str(path), None, flags)
+
+
+def _replace_mounts(kind: str, folder: str) -> None:
+    try:
+        tree = kernel.anonymous_mount(kind)  # in a user namespace, this requires that the old mount exists
+    except PermissionError as error:
+        problem = f"this host forbids mounting {folder}, which an image needs; use virtual time"
+        raise OSError(error.errno, problem) from error
+    while os.path.ismount(folder):
+        kernel.detach_mount(folder)
+    kernel.attach_mounts(tree, folder)
+    os.close(tree)
+
+
+def _protect_global_settings() -> None:
+    """Make all kernel settings read-only, except those of the node's network namespace and processes."""
+    for folder in _NODE_SETTINGS:
+        kernel.mount(folder, folder, None, kernel.MS_BIND)
+    _remount_read_only(Path("/sys"))
+    for entry in (*Path("/proc").iterdir(), *filter(Path.exists, _GLOBAL_NETWORK_SETTINGS)):
+        if not entry.name.isdigit():
+            mode = entry.lstat().st_mode
+            if stat.S_ISDIR(mode) or (stat.S_ISREG(mode) and mode & stat.S_IWUSR):
+                make_read_only(entry)
