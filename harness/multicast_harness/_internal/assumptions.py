@@ -27,6 +27,8 @@ class AssumptionKind(StrEnum):
 
     OBSERVED_FAULT = "observed-fault"
     """The status or the interfaces of a node show a fault, which the scenario may not contain."""
+    WARNING = "warning"
+    """The scenario may not test what its author intends, for example because the run is too short."""
     NOT_MODELLED = "not-modelled"
     """A setting was parsed, but the simulation does not use it."""
     STAND_IN = "stand-in"
@@ -64,6 +66,13 @@ class AssumptionCode(StrEnum):
 
     NODE_FAULT = "node-fault", AssumptionKind.OBSERVED_FAULT
     START_MISMATCH = "start-mismatch", AssumptionKind.OBSERVED_FAULT
+
+    SCENARIO_WARNING = "scenario-warning", AssumptionKind.WARNING
+    UNEVALUATED_CONTROL = "unevaluated-control", AssumptionKind.WARNING
+    EXPIRY_AFTER_END = "expiry-after-end", AssumptionKind.WARNING
+    IDLE_WINDOW = "idle-window", AssumptionKind.WARNING
+    UNCHECKED_STEP = "unchecked-step", AssumptionKind.WARNING
+    UNEXPECTED_FENCING = "unexpected-fencing", AssumptionKind.WARNING
 
     SWITCH_SETTING = "switch-setting", AssumptionKind.NOT_MODELLED
     SWITCH_PORT = "switch-port", AssumptionKind.NOT_MODELLED

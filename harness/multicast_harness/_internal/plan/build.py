@@ -15,6 +15,7 @@ from ..errors import ScenarioError
 from ..scenario.loader import LoadedVariant, examine
 from ..scenario.source.duration import text as seconds
 from .checks.expectations import Expectations
+from .doubtful_warnings import with_warnings
 from .plan_warnings import warnings_of
 from .real_switch import with_required_switches
 from .resolve.names import ErrorCollector, Names, read_names
@@ -103,6 +104,11 @@ def build_all(path: Path, *, text: str | None = None) -> tuple[Plan, ...]:
 
     Raises ScenarioError listing all structural and semantic errors, without duplicates.
     """
+    return tuple(plan for _, plan in build_variants(path, text=text))
+
+
+def build_variants(path: Path, *, text: str | None = None) -> tuple[tuple[LoadedVariant, Plan], ...]:
+    """Like ``build_all``, but return each variant together with its plan."""
     loaded, found = examine(path, text=text)
     problems = list(found)
     plans: list[Plan] = []
@@ -113,7 +119,7 @@ def build_all(path: Path, *, text: str | None = None) -> tuple[Plan, ...]:
             problems.extend(error.problems)
     if problems:
         raise ScenarioError(tuple(problems))
-    return tuple(plans)
+    return tuple(zip(loaded.variants, plans, strict=True))
 
 
 def build(
@@ -257,6 +263,7 @@ def _assemble(
         images=steps.images,
         actions=steps.actions,
         expectations=evaluation.expectations,
+        accepted=tuple(entry.as_acceptance() for entry in scenario.accept or ()),
         quirk=scenario.quirk or "",
         disconnections=network.wiring.disconnections,
         states=() if steps.union is None else steps.union.recorded_states(),
@@ -287,9 +294,7 @@ def _with_assumptions_and_warnings(
     plan = with_assumptions(plan, variant, names, mistakes.assumptions)
     plan = with_required_switches(plan, variant)
     found = (*network.warnings, *timeline.warnings, *warnings_of(variant, names, plan))
-    return replace(
-        plan, warnings=(*variant.warnings, *(variant.where(loc).problem(text) for loc, text in found))
-    )
+    return with_warnings(replace(plan, warnings=variant.warnings), variant, found)
 
 
 def build_network(variant: LoadedVariant) -> PlannedNetwork:
@@ -340,7 +345,7 @@ def _duration_s(
     """Return the duration of the run, in seconds.
 
     If the scenario file specifies no duration, the default is the time needed to evaluate all expectations,
-    plus one send interval of the slowest stream.
+    plus one send interval of the slowest stream. A fix then runs at least as long as its faults.
     """
     horizon_s, period_s = expectations.horizon_s(streams)
     written_s = variant.scenario.duration
@@ -353,7 +358,8 @@ def _duration_s(
         moments_s += [action.at_s for action in actions]
         moments_s += [start_s if stop_s == NO_END_S else stop_s for start_s, stop_s in bulk.values()]
         margin_s = max(MIN_MARGIN_S, period_s)
-        return round(max([horizon_s, *ends_s, *moments_s]) + margin_s, 6)
+        needed_s = round(max([horizon_s, *ends_s, *moments_s]) + margin_s, 6)
+        return max([needed_s, *map(_fault_duration_s, variant.faults)])
     starts_s = list({stream.name: stream.start_s for stream in reversed(streams.all)}.items())
     starts_s += [
         (tool.name, max(map(tool.start_of, tool.hosts), default=tool.start_s)) for tool in streams.tools
@@ -366,3 +372,11 @@ def _duration_s(
             )
             mistakes.add(("traffic", name, "start"), message)
     return written_s
+
+
+def _fault_duration_s(fault: LoadedVariant) -> float:
+    """Return the duration of a fault variant, or 0 if the variant is invalid."""
+    try:
+        return fault.scenario.duration or build(fault).duration_s
+    except ScenarioError:
+        return 0.0

@@ -7,7 +7,7 @@ instead.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import product
 from pathlib import Path
 from typing import Any
@@ -16,15 +16,16 @@ from ..net.protocols.dialect import Dialect
 from ..scenario.loader import LoadedVariant
 from ..scenario.model import Scenario
 from ..scenario.profiles import DataPlane, renamed
-from ..scenario.sections.expectations import Deliver, Load, Loss, LossResult, Reports, Window
+from ..scenario.sections.expectations import Bounds, Deliver, Load, Loss, LossResult, Reports, Window
 from ..scenario.sections.network import Network
 from ..scenario.sections.queriers import QuerierTimes
 from ..scenario.sections.switches import SnoopingSettings, SwitchSettings
 from ..scenario.sections.tools import CorosyncUse
 from ..scenario.sections.traffic import version_of
 from ..scenario.source.duration import text as seconds
+from .relevance import depends_on_multicast
 from .resolve.device_names import chassis_of, domain_name
-from .resolve.names import Loc, Names
+from .resolve.names import DoubtfulWarning, Loc, Names
 from .settings.firewall import PlanWarning
 from .settings.mld import SHARED_SETTINGS_PLATFORMS
 from .topology.vlans import settings_of
@@ -52,18 +53,19 @@ _RESPONSE_S = 10.0
 def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[PlanWarning]:
     """Yield all warnings about a variant, each with its location."""
     scenario = variant.scenario
-    yield from _without_a_profile(scenario.network)
+    if without_profile := list(_without_a_profile(scenario.network)):
+        yield from _doubtful(without_profile) if depends_on_multicast(plan) else without_profile
     yield from _renamed(scenario.network)
     yield from _access_vlans_of_trunks(scenario.network)
-    yield from _surplus_switches(scenario.network, names)
+    yield from _doubtful(_surplus_switches(scenario.network, names))
     yield from _inactive_queriers(scenario, names, plan)
     yield from _duplicate_querier_addresses(scenario.network, names, plan)
-    yield from _limits_without_effect(scenario.network, names, plan)
-    yield from _protocol_mismatches(variant, names, plan)
+    yield from _doubtful(_limits_without_effect(scenario.network, names, plan))
+    yield from _doubtful(_protocol_mismatches(variant, names, plan))
     yield from (
         (("traffic", stream.name, "ttl"), _TTL_ZERO) for stream in plan.streams if stream.is_host_local
     )
-    yield from _expectations(variant)
+    yield from _doubtful(_expectations(variant))
     yield from _clusters(scenario)
     if any(tool.program == "corosync" for tool in plan.tools):
         from .fencing_assumptions import find_timeout_conflicts  # noqa: PLC0415
@@ -73,6 +75,14 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
         yield from find_timeout_conflicts(plan)
     yield from find_late_responses(plan)
     yield from _real_time(variant, plan)
+
+
+def _doubtful(warnings: Iterable[PlanWarning]) -> Iterator[DoubtfulWarning]:
+    """Mark warnings that mean that the run tests something other than the author has asked for.
+
+    The other warnings describe a misconfiguration that the run reproduces faithfully.
+    """
+    return map(DoubtfulWarning._make, warnings)
 
 
 def _clusters(scenario: Scenario) -> Iterator[PlanWarning]:
@@ -318,8 +328,11 @@ def _expectations(variant: LoadedVariant) -> Iterator[PlanWarning]:
         yield ("scenario",), f"the scenario has no expectations, so a run can neither pass nor fail{example}"
     for index, expectation in enumerate(expected):
         loc: Loc = ("expect", index)
+        for key, value in expectation:
+            if isinstance(value, Bounds) and not value.at_least and value.at_most is None:
+                yield (*loc, key), f'"{key}" can never fail, because every number is at least 0'
         match expectation:
-            case Deliver(result=LossResult(loss=loss)):
+            case Deliver(result=LossResult(loss=loss), duplicates=None):
                 yield from _unfailing_bounds(loss, (*loc, "result"))
             case Load():
                 yield from _unfailing_bounds(expectation, loc)

@@ -26,10 +26,11 @@ def relevant_assumptions(plan: Plan) -> tuple[Assumption, ...]:
 def omitted_assumptions(plan: Plan) -> tuple[Assumption, ...]:
     """Return the assumptions about multicast, if the plan's result cannot depend on multicast."""
     candidates = tuple(item for item in plan.assumptions if item.code in _MULTICAST_ONLY)
-    return () if not candidates or _depends_on_multicast(plan) else candidates
+    return () if not candidates or depends_on_multicast(plan) else candidates
 
 
-def _depends_on_multicast(plan: Plan) -> bool:
+def depends_on_multicast(plan: Plan) -> bool:
+    """Return whether the forwarding of multicast can affect the plan's result."""
     # The groups of a user's program are unknown, and a VXLAN floods even ARP requests to a group.
     if plan.programs or plan.vxlans or any(map(_uses_multicast, plan.tools)):
         return True

@@ -58,6 +58,8 @@ class LoadedVariant:
     """
     warnings: tuple[Problem, ...] = ()
     """Warnings that result from comparing the variants with each other."""
+    faults: tuple[LoadedVariant, ...] = field(default=(), compare=False, repr=False)
+    """For a fix, the fault variants of its file."""
     doubts: ValidationGaps | None = None
     """The checks that are unreliable for this variant, or None if the variant is structurally valid.
 
@@ -144,9 +146,17 @@ def examine(path: Path, *, text: str | None = None) -> tuple[LoadedFile, tuple[P
                 replace(variant, doubts=(variant.doubts or ValidationGaps()) | hidden) for variant in variants
             ]
     else:
-        variants = _with_warnings(tree, variants)
+        variants = _with_faults(_with_warnings(tree, variants))
     loaded = LoadedFile(file=path, title=variants[0].scenario.scenario, variants=tuple(variants))
     return loaded, tuple(problems)
+
+
+def _with_faults(variants: list[LoadedVariant]) -> list[LoadedVariant]:
+    faults = tuple(variant for variant in variants if variant.role is VariantRole.FAULT)
+    return [
+        replace(variant, faults=faults) if variant.role is VariantRole.FIX else variant
+        for variant in variants
+    ]
 
 
 def _with_warnings(tree: Mapping, variants: list[LoadedVariant]) -> list[LoadedVariant]:
@@ -172,7 +182,7 @@ def revise_variant(variant: LoadedVariant, *, early: Change, late: Change) -> Lo
     result = _variant(variant.file, variant.name, early(variant.written), None, problems, late)
     if problems or result is None:
         raise ScenarioError(tuple(problems))
-    return result.with_profiles(variant.profiles)
+    return replace(result.with_profiles(variant.profiles), faults=variant.faults)
 
 
 def files(paths: Iterable[Path]) -> tuple[Path, ...]:

@@ -13,7 +13,7 @@ from typing import Any, Literal
 from pydantic import BaseModel, ConfigDict, Field
 
 from .fields import Length, Name, Parameter, Texts
-from .sections.assumptions import AssumptionEntry
+from .sections.assumptions import AcceptEntry, AssumptionEntry
 from .sections.expectations import Expectation
 from .sections.images import Image
 from .sections.linux import LinuxState
@@ -43,7 +43,7 @@ class TopologyUse(BaseModel):
 
 
 class Variant(Strict):
-    """Changes to the base scenario. Mappings are merged, and ``timeline`` and ``expect`` are appended."""
+    """Changes to the base scenario. Mappings are merged. Steps, expectations and ``accept`` are appended."""
 
     about: str = Field("", description="A one-sentence description of the variant.")
     role: VariantRole | None = Field(
@@ -59,6 +59,7 @@ class Variant(Strict):
     programs: dict[str, Any] | None = None
     timeline: tuple[Any, ...] = ()
     expect: tuple[Any, ...] = ()
+    accept: tuple[Any, ...] = ()
 
 
 class Scenario(Strict):
@@ -90,7 +91,8 @@ class Scenario(Strict):
         None,
         description=(
             "The length of the run. By default, the run lasts until the last step of the timeline and the "
-            "end of every time window. An open-ended window lasts for ten datagrams of its stream."
+            "end of every time window. An open-ended window lasts for ten datagrams of its stream. A fix "
+            "runs at least as long as the fault variants."
         ),
     )
     quirk: str | None = Field(
@@ -127,6 +129,9 @@ class Scenario(Strict):
     # The value may be null, because that is what remains when the user deletes the last entry.
     assumptions: tuple[AssumptionEntry, ...] | None = Field(
         None, description="Input that this scenario does not represent. Every result lists these entries."
+    )
+    accept: tuple[AcceptEntry, ...] | None = Field(
+        None, description="The assumptions that you have reviewed. They do not withhold a strict pass."
     )
     variants: dict[Name, Variant] = Field(
         default_factory=dict,

@@ -36,6 +36,7 @@ from .balancing_bonds import describe_unmodelled_balancing
 from .connections import evaluate_connections
 from .crashes import describe_crashes
 from .delivery import evaluate_delivery, evaluate_matrix
+from .duplicates import with_duplicates
 from .finding import Finding
 from .host_load import (
     describe_aborts,
@@ -148,9 +149,9 @@ def _find(  # noqa: C901, PLR0911, PLR0912  one return per kind of expectation
 ) -> Finding:
     match expectation:
         case ExpectDelivery():
-            return evaluate_delivery(history, expectation)
+            return with_duplicates(evaluate_delivery(history, expectation), history, expectation)
         case ExpectMatrix():
-            return evaluate_matrix(history, expectation)
+            return with_duplicates(evaluate_matrix(history, expectation), history, expectation)
         case ExpectStop():
             return evaluate_stop(history, expectation)
         case ExpectHeal():

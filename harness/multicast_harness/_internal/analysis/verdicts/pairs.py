@@ -46,6 +46,11 @@ class Pair:
         """Return the number of evaluated datagrams that were lost."""
         return sum(row.count(0, start, end) for row, start, end in self.parts)
 
+    def duplicated(self) -> int:
+        """Return the number of evaluated datagrams that arrived more than once."""
+        once = sum(row.count(1, start, end) for row, start, end in self.parts)
+        return self.judged - self.missing() - once
+
     def first_missing(self) -> int | None:
         """Return the sequence number of the first evaluated datagram that was lost, or None."""
         found = (row.find(0, start, end) for row, start, end in self.parts)

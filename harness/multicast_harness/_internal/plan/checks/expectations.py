@@ -8,6 +8,7 @@ or contains no datagram, is a validation error. This prevents expectations from 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import TypeVar, assert_never
 
 from multicast_harness._internal.scenario.loader import LoadedVariant
@@ -59,7 +60,7 @@ from .connections import ConnectionReader
 from .programs import ProgramReader, implicit_expectations, program_window
 from .queriers import QuerierReader
 from .reader import Reader
-from .reports import ReportReader
+from .reports import ReportReader, bounds
 from .tables import TableReader
 
 DEFAULT_WINDOW_DATAGRAMS = 10
@@ -269,7 +270,8 @@ class Expectations:
     ) -> Expectation | None:
         match written:
             case Deliver():
-                return self._deliver(written, loc, where, subject, judged[0], joiners)
+                delivery = self._deliver(written, loc, where, subject, judged[0], joiners)
+                return replace(delivery, duplicates=bounds(written.duplicates))
             case Stops():
                 return self._stops(written, loc, where, subject)
             case Heals():
@@ -297,7 +299,7 @@ class Expectations:
         subject: Subject,
         stream: PlanStream,
         joiners: frozenset[tuple[str, int]],
-    ) -> Expectation:
+    ) -> ExpectDelivery | ExpectMatrix:
         match written.result:
             case Outcome.ALL:
                 return ExpectDelivery(where=where, subject=subject, loss_at_least=0.0, loss_at_most=0.0)

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption
+from ..doubtful_warnings import with_warnings
 from ..plan_warnings import warnings_of
 from ..settings.firewall import PlanWarning
 from ..stand_ins import with_assumptions
@@ -25,16 +26,15 @@ def with_findings(
     initial = union.initial.variant
     assumptions: list[Assumption] = []
     conditional: list[ConditionalAssumption] = []
-    warnings = [*initial.warnings, *(initial.where(loc).problem(text) for loc, text in of_steps)]
+    warned = with_warnings(replace(plan, warnings=initial.warnings), initial, of_steps)
     for state, number in numbers.items():
         view = with_assumptions(plan.network_after(number), state.variant, state.names, state.assumptions)
         assumptions += view.assumptions
         conditional += view.conditional_assumptions
-        for loc, text in (*state.network.warnings, *warnings_of(state.variant, state.names, view)):
-            warnings.append(state.variant.where(loc).problem(text))
+        found = (*state.network.warnings, *warnings_of(state.variant, state.names, view))
+        warned = with_warnings(warned, state.variant, found)
     return replace(
-        plan,
+        warned,
         assumptions=tuple(dict.fromkeys((*assumptions, *made))),
         conditional_assumptions=tuple(dict.fromkeys(conditional)),
-        warnings=tuple(dict.fromkeys(warnings)),
     )

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
 from multicast_harness._internal.errors import Problem, ScenarioError
@@ -22,6 +23,13 @@ RESERVED = frozenset({"all", "none", "members", "non-members", "router-ports"})
 """Keywords that have a special meaning in lists of node names."""
 
 Loc = tuple[str | int, ...]
+
+
+class DoubtfulWarning(NamedTuple):
+    """A warning that puts a pass in doubt, because the scenario may not test what its author intends."""
+
+    loc: Loc
+    message: str
 
 
 class ErrorCollector:

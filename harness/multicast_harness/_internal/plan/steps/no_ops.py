@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from functools import cached_property
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from ..resolve.names import Loc
+from ..resolve.names import DoubtfulWarning, Loc
 from ..settings.firewall import PlanWarning
 from ..topology.links import Cable, describe_link, host_cable, link_cable
 from ..topology.network import PlannedNetwork
@@ -44,7 +44,7 @@ class NoOpDetector:
     @property
     def warnings(self) -> tuple[PlanWarning, ...]:
         """A warning for each step that has no effect."""
-        return tuple((loc, text) for loc, text in self._found if loc not in self._effective)
+        return tuple(warning for warning in self._found if warning[0] not in self._effective)
 
     def warn(self, loc: Loc, text: str) -> None:
         """Add another warning about a step."""
@@ -76,7 +76,9 @@ class NoOpDetector:
         ran = self._runs.get(key) if switch is None else switch
         if ran is on:
             label = "MLD querier" if dialect is Dialect.MLD else "querier"
-            self._found.append((loc, _no_effect_message(f"the {label} of {name}", "on" if on else "off")))
+            self._found.append(
+                _no_effect(loc, f"the {label} of {name}", "on" if on else "off", is_fault=not on)
+            )
         else:
             self._effective.add(loc)
         self._runs[key] = on
@@ -85,16 +87,12 @@ class NoOpDetector:
         """Record that a link goes up or down in all of its VLANs."""
         found = tuple(lanes)
         if all(self._plugged.get(frozenset(lane)) is up for lane in found):
-            self._found.append(
-                (
-                    loc,
-                    _no_effect_message(
-                        f"the link {describe_link(found, self._network.labels())}", "up" if up else "down"
-                    ),
-                )
-            )
+            link = f"the link {describe_link(found, self._network.labels())}"
+            self._found.append(_no_effect(loc, link, "up" if up else "down", is_fault=not up))
         self._plugged.update((frozenset(lane), up) for lane in found)
 
 
-def _no_effect_message(subject: str, state: str) -> str:
-    return f"this step has no effect: {subject} is already {state} at that time"
+def _no_effect(loc: Loc, subject: str, state: str, *, is_fault: bool) -> PlanWarning:
+    message = f"this step has no effect: {subject} is already {state} at that time"
+    # A pass means little if the fault that it was meant to survive never happened.
+    return DoubtfulWarning(loc, message) if is_fault else (loc, message)

@@ -16,7 +16,7 @@ from multicast_harness._internal.scenario.sections.network import Network, Nodes
 from multicast_harness._internal.scenario.sections.queriers import Querier
 from multicast_harness._internal.scenario.sections.switches import Switch, SwitchSettings
 from ..resolve.device_names import chassis_of, domain_name
-from ..resolve.names import ErrorCollector, Loc, Names
+from ..resolve.names import DoubtfulWarning, ErrorCollector, Loc, Names
 from ..settings.behaviour import (
     NO_ADDRESS,
     NamedPorts,
@@ -265,7 +265,9 @@ def _unplugged(
     used.update(name for fault in wiring.disconnections for name in (fault.chassis, fault.peer))
     for device in switches:
         if chassis_of(device.name) not in used:
-            yield device.loc, f"{chassis_of(device.name)} is not connected to any other device"
+            yield DoubtfulWarning(
+                device.loc, f"{chassis_of(device.name)} is not connected to any other device"
+            )
 
 
 # --- hosts -------------------------------------------------------------------------------------------------

@@ -66,6 +66,8 @@ class ExpectDelivery:
     subject: Subject
     loss_at_least: float
     loss_at_most: float
+    duplicates: tuple[int, int] | None = optional(None)
+    """The bounds on the number of datagrams that arrive more than once, for each pair."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -79,6 +81,7 @@ class ExpectMatrix:
     where: Origin
     subject: Subject
     hears: tuple[tuple[str, tuple[str, ...]], ...]
+    duplicates: tuple[int, int] | None = optional(None)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -20,6 +20,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import Problem
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.file_names import scenario_stem
+from multicast_harness._internal.verdict.acceptance import Acceptance
 from .actions import Action, ActionKind, Forgery
 from .bonds import PlanBond
 from .bulk import PlanBulk
@@ -175,6 +176,9 @@ class Plan:
     """
     warnings: tuple[Problem, ...] = ()
     """Warnings about input that was corrected or is probably unintended."""
+    doubtful_warnings: tuple[Assumption, ...] = optional(())
+    """The ``warnings`` that put a verdict in doubt, in the form in which a result lists them."""
+    accepted: tuple[Acceptance, ...] = optional(())
     assumptions: tuple[Assumption, ...] = ()
     """Notes on the parts of the scenario's input files that the plan ignores, guesses or approximates."""
     conditional_assumptions: tuple[ConditionalAssumption, ...] = ()

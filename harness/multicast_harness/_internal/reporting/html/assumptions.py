@@ -13,6 +13,7 @@ from multicast_harness._internal.scenario.profiles.loader import load, names
 
 _GENERIC_REASONS = {
     AssumptionKind.OBSERVED_FAULT: "the state of a node shows a fault",
+    AssumptionKind.WARNING: "the scenario may not test what it is meant to test",
     AssumptionKind.NOT_MODELLED: "a setting is not modelled",
     AssumptionKind.STAND_IN: "a simpler mechanism replaces the real one",
     AssumptionKind.GUESS: "a value that the input does not specify was guessed",

@@ -1,19 +1,18 @@
-"""The ``assumptions`` key of a scenario file.
+"""The ``assumptions`` and ``accept`` keys of a scenario file.
 
-The key lists the parts of the imported configurations that the scenario does not represent.
+The first lists the parts of the imported configurations that the scenario does not represent. The second
+lists the assumptions that the author has reviewed.
 """
 
-from pydantic import ConfigDict, Field
+from pydantic import ConfigDict, Field, field_validator
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
+from multicast_harness._internal.verdict.acceptance import Acceptance
 from ..strict import Strict
 
 
 class AssumptionEntry(Strict):
-    """One item of imported configuration that was ignored, guessed or approximated.
-
-    To accept the assumption, delete this item from the scenario file.
-    """
+    """One item of imported configuration that was ignored, guessed or approximated."""
 
     model_config = ConfigDict(coerce_numbers_to_str=True)
 
@@ -32,3 +31,26 @@ class AssumptionEntry(Strict):
     def as_assumption(self) -> Assumption:
         """Convert this entry of a scenario file to the ``Assumption`` object that plans and reports use."""
         return Assumption.from_data(dict(self))
+
+
+class AcceptEntry(Strict):
+    """A reviewed assumption, which no longer withholds a pass in strict mode."""
+
+    model_config = ConfigDict(coerce_numbers_to_str=True)
+
+    code: AssumptionCode = Field(description="The code of the assumptions to accept.")
+    parameters: dict[str, str] = Field(
+        {}, description='Accept only assumptions with these parameters. "text" is the quoted input.'
+    )
+    why: str = Field(description="The reason why the assumption is acceptable. Results show this text.")
+
+    @field_validator("why")
+    @classmethod
+    def _require_reason(cls, why: str) -> str:
+        if not why.strip():
+            raise ValueError('"why" is empty; state why the assumption is acceptable')
+        return " ".join(why.split())
+
+    def as_acceptance(self) -> Acceptance:
+        """Convert this entry of a scenario file to the object that plans and reports use."""
+        return Acceptance(code=self.code, parameters=tuple(self.parameters.items()), why=self.why)

@@ -108,6 +108,41 @@ _GROUPS = "For a stream with several groups, the groups to check, such as 239.1.
 _SENDERS = 'The senders whose datagrams are checked. "all" means every sender of the stream.'
 
 
+class OrInteger:
+    """An annotation for bounds that makes the JSON Schema also accept a plain integer."""
+
+    def __get_pydantic_json_schema__(
+        self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
+    ) -> JsonSchemaValue:
+        """Return a JSON Schema that accepts either a plain integer or a mapping of bounds."""
+        return {"anyOf": [{"type": "integer", "minimum": 0}, handler(core_schema)]}
+
+
+class Bounds(Strict):
+    """Lower and upper bounds on an integer. A plain number sets both bounds."""
+
+    at_least: int | None = Field(None, ge=0, description="The minimum value.")
+    at_most: int | None = Field(None, ge=0, description="The maximum value.")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _expand_number(cls, value: Any) -> Any:
+        is_number = isinstance(value, int) and not isinstance(value, bool)
+        return {"at_least": value, "at_most": value} if is_number else value
+
+    @model_validator(mode="after")
+    def _check_bounds(self) -> Self:
+        if self.at_least is None and self.at_most is None:
+            raise ValueError('no bound is given; use a number, or add "at_most: 3", "at_least: 1" or both')
+        if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
+            raise ValueError("at_least must not be greater than at_most")
+        return self
+
+
+IntegerBounds = Annotated[Bounds, OrInteger()]
+"""An integer, or bounds on an integer."""
+
+
 class Deliver(Window):
     """Expect nodes to receive, or not to receive, a stream during a time window."""
 
@@ -122,6 +157,9 @@ class Deliver(Window):
         description=(
             "The expected delivery: all, none, bounds on the loss, or a matrix of senders and receivers."
         )
+    )
+    duplicates: IntegerBounds | None = Field(
+        None, description="The number of a sender's datagrams that each receiver gets more than once."
     )
 
 
@@ -277,41 +315,6 @@ class RouterState(Strict):
         if self.querier is None and self.mld_querier is None:
             raise ValueError("this expectation checks nothing; add querier or mld_querier")
         return self
-
-
-class OrInteger:
-    """An annotation for bounds that makes the JSON Schema also accept a plain integer."""
-
-    def __get_pydantic_json_schema__(
-        self, core_schema: CoreSchema, handler: GetJsonSchemaHandler
-    ) -> JsonSchemaValue:
-        """Return a JSON Schema that accepts either a plain integer or a mapping of bounds."""
-        return {"anyOf": [{"type": "integer", "minimum": 0}, handler(core_schema)]}
-
-
-class Bounds(Strict):
-    """Lower and upper bounds on an integer. A plain number sets both bounds."""
-
-    at_least: int | None = Field(None, ge=0, description="The minimum value.")
-    at_most: int | None = Field(None, ge=0, description="The maximum value.")
-
-    @model_validator(mode="before")
-    @classmethod
-    def _expand_number(cls, value: Any) -> Any:
-        is_number = isinstance(value, int) and not isinstance(value, bool)
-        return {"at_least": value, "at_most": value} if is_number else value
-
-    @model_validator(mode="after")
-    def _check_bounds(self) -> Self:
-        if self.at_least is None and self.at_most is None:
-            raise ValueError('no bound is given; use a number, or add "at_most: 3", "at_least: 1" or both')
-        if self.at_least is not None and self.at_most is not None and self.at_least > self.at_most:
-            raise ValueError("at_least must not be greater than at_most")
-        return self
-
-
-IntegerBounds = Annotated[Bounds, OrInteger()]
-"""An integer, or bounds on an integer."""
 
 
 class Queries(Window):

@@ -15,7 +15,7 @@ from multicast_harness._internal.errors import Problem, ScenarioError
 from .node import Mapping, Node, Scalar, ScalarValue, Sequence
 from .suggestions import closest
 
-APPENDED = frozenset({"timeline", "expect"})
+APPENDED = frozenset({"timeline", "expect", "accept"})
 """The scenario lists that a variant appends to. All other lists are replaced."""
 
 _PARAMETER = re.compile(r"\$\{([^{}]*)\}")

@@ -1,0 +1,157 @@
+"""Find the parts of a passing run that its expectations do not cover.
+
+A finding that puts the pass in doubt is an assumption. Any other finding is only a warning.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.errors import Problem
+from multicast_harness._internal.plan.resolve.names import ErrorCollector
+from multicast_harness._internal.plan.resolve.times import TimeResolver
+from multicast_harness._internal.plan.types.model import (
+    Expectation,
+    ExpectCluster,
+    ExpectDelivery,
+    ExpectHeal,
+    ExpectMatrix,
+    Plan,
+)
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from ..observations.history import History
+from . import phrases
+from .duplicates import describe_duplicates
+from .host_load import end_time_s
+from .model import FencingState
+from .pairs import Pair, select
+
+_MIN_COVERAGE = 0.5
+"""The share of a time window that a stream must cover. Streams often stop shortly before the end."""
+
+
+def evaluated_until_s(plan: Plan, expectation: Expectation) -> float:
+    """Return the end of an expectation's time window, or the end of its streams if they stop earlier."""
+    until_s = min(end_time_s(expectation), plan.duration_s)
+    if (subject := getattr(expectation, "subject", None)) is None:
+        return until_s
+    return min(until_s, max(plan.stream(number).stop_s for number in subject.streams))
+
+
+def horizon_s(plan: Plan) -> float:
+    """Return the time after which nothing that happens can change a verdict."""
+    return max((evaluated_until_s(plan, expectation) for expectation in plan.expectations), default=0.0)
+
+
+def find_unchecked_steps(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption for each timeline step that follows the end of all expectations."""
+    until_s = horizon_s(plan)
+    times = TimeResolver(variant.scenario.timeline, ErrorCollector(variant))
+    for index, step in enumerate(variant.scenario.timeline):
+        loc = ("timeline", index)
+        if (times.at_s(step.at, loc) or 0.0) >= until_s:
+            where = variant.where(loc)
+            reason = (
+                f"no expectation covers this step, because the last expectation ends at "
+                f"{phrases.format_time(until_s)}; add an expectation for the time after the step"
+            )
+            yield AssumptionCode.UNCHECKED_STEP.assumption(
+                file=str(where.file), line=where.line, reason=reason, at=str(step.at)
+            )
+
+
+def find_idle_windows(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption for each expectation whose stream stops long before the end of its time window."""
+    for written, expectation in zip(variant.scenario.expect, plan.expectations, strict=False):
+        if (subject := getattr(expectation, "subject", None)) is None:
+            continue
+        stop_s = evaluated_until_s(plan, expectation)
+        # Without "until", the rest of the run may be meant for the other expectations.
+        used_s = stop_s if getattr(written, "until", None) else horizon_s(plan)
+        if used_s - subject.from_s < _MIN_COVERAGE * (subject.until_s - subject.from_s):
+            name, where = plan.stream(subject.streams[0]).name, expectation.where
+            reason = (
+                f"{name} stops at {phrases.format_time(stop_s)}, so this expectation checks nothing from "
+                f"then until {phrases.format_time(subject.until_s)}; send for longer, or shorten the window"
+            )
+            yield AssumptionCode.IDLE_WINDOW.assumption(
+                file=str(where.file), line=where.line, reason=reason, traffic=name
+            )
+
+
+def find_unexpected_fencing(variant: LoadedVariant, history: History) -> Iterator[Assumption]:
+    """Yield an assumption for each cluster that fences a node that no expectation lists as fenced."""
+    for cluster in history.plan.tools:
+        if getattr(cluster, "fencing", None) is None:
+            continue
+        from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no fencing
+        from .fencing import assess_cluster, severity  # noqa: PLC0415
+
+        assert isinstance(cluster, PlanCorosync)
+        expected = _expected_fencing(history.plan, cluster.number)
+        assessment = assess_cluster(history, cluster)
+        spared = (FencingState.SAFE, FencingState.UNDECIDED)
+        fenced = [item for item in assessment.nodes if item.state not in spared and item.node not in expected]
+        if not fenced:
+            continue
+        nodes = [item.node for item in fenced]
+        verb = "would" if set(nodes) <= set(assessment.fenced) else "may"
+        limit = "" if assessment.is_observed else ", and the run assumes that fenced nodes keep running"
+        reason = (
+            f"{phrases.listed(nodes)} {verb} be fenced ({max(fenced, key=severity).text}); no expectation "
+            f'states this{limit}; add "fenced" to an expectation about {cluster.name}'
+        )
+        where = variant.where(("traffic", cluster.name, "fencing"), key=True)
+        yield AssumptionCode.UNEXPECTED_FENCING.assumption(
+            file=str(where.file), line=where.line, reason=reason, traffic=cluster.name, nodes=" ".join(nodes)
+        )
+
+
+def _expected_fencing(plan: Plan, cluster: int) -> set[str]:
+    nodes: set[str] = set()
+    for expectation in plan.expectations:
+        if isinstance(expectation, ExpectCluster) and expectation.tool == cluster:
+            nodes.update(expectation.fenced or ())
+    return nodes
+
+
+def find_duplicates(variant: LoadedVariant, history: History) -> Iterator[Problem]:
+    """Yield a warning for each stream that arrives more than once, unless an expectation bounds that."""
+    settled: set[int] = set()
+    for expectation in history.plan.expectations:
+        if isinstance(expectation, ExpectDelivery | ExpectMatrix) and expectation.duplicates is not None:
+            settled.update(expectation.subject.streams)
+    for index, expectation in enumerate(history.plan.expectations):
+        subject = getattr(expectation, "subject", None)
+        if subject is None or settled.issuperset(subject.streams):
+            continue
+        worst = max(select(history, subject).pairs, key=Pair.duplicated, default=None)
+        if worst is not None and worst.duplicated():
+            settled.update(subject.streams)
+            yield variant.where(("expect", index)).problem(
+                f"{worst.stream.name} has duplicates: {describe_duplicates(worst)}; to forbid them, add "
+                '"duplicates: 0" to a "deliver" expectation'
+            )
+
+
+def find_needless_recoveries(variant: LoadedVariant, history: History) -> Iterator[Problem]:
+    """Yield a warning for each ``heals`` expectation whose stream was never interrupted."""
+    for index, expectation in enumerate(history.plan.expectations):
+        if not isinstance(expectation, ExpectHeal):
+            continue
+        selection = select(history, replace(expectation.subject, from_s=0.0))
+        if selection.sent == selection.due and all(
+            _is_uninterrupted(history, pair) for pair in selection.pairs
+        ):
+            yield variant.where(("expect", index)).problem(
+                "no datagram was lost, so this expectation has not tested a recovery; check that the fault "
+                'lasts long enough, or use "deliver"'
+            )
+
+
+def _is_uninterrupted(history: History, pair: Pair) -> bool:
+    """Return whether a receiver was a member from the start, and lost nothing."""
+    memberships = history.members.spans(pair.stream.number, pair.receiver)
+    return not pair.missing() and pair.receiver in pair.stream.receivers and len(memberships) <= 1

@@ -1,0 +1,30 @@
+"""Add warnings to a plan, and separate those that withhold a strict pass."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from ..assumptions import AssumptionCode
+from ..scenario.loader import LoadedVariant
+from .resolve.names import DoubtfulWarning
+from .settings.firewall import PlanWarning
+from .types.model import Plan
+
+
+def with_warnings(plan: Plan, variant: LoadedVariant, found: Iterable[PlanWarning]) -> Plan:
+    """Return the plan with further warnings, whose locations refer to ``variant``."""
+    warnings, doubtful = list(plan.warnings), list(plan.doubtful_warnings)
+    for warning in found:
+        loc, message = warning
+        where = variant.where(loc)
+        warnings.append(where.problem(message))
+        if isinstance(warning, DoubtfulWarning):
+            doubtful.append(
+                AssumptionCode.SCENARIO_WARNING.assumption(
+                    file=str(where.file), line=where.line, reason=message, key=".".join(map(str, loc))
+                )
+            )
+    return replace(
+        plan, warnings=tuple(dict.fromkeys(warnings)), doubtful_warnings=tuple(dict.fromkeys(doubtful))
+    )
