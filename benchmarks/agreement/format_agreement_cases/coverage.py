@@ -36,7 +36,7 @@ NOT_DRAWN = {
     ),
     "The model rejects the key, because only a lab can apply it.": (
         *("connections.*", "*.Bulk.*", "*.Impairment.priority", "*.SpanningTree.native"),
-        *("*.Nodes.linux", "*.Linux.managed", "*.LinuxState.files"),
+        *("*.Nodes.linux", "*.Linux.managed", "*.LinuxState.files", "*.Nodes.init", "*.Init.files"),
         *("*.Step.move_address", "*.Step.reload_corosync"),
     ),
     "The key configures the installed fencing software, which agreement.fencing compares.": (

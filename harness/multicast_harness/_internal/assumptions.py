@@ -87,6 +87,8 @@ class AssumptionCode(StrEnum):
     CLUSTER_SETTING = "cluster-setting", AssumptionKind.NOT_MODELLED
     CLUSTER_MISMATCH = "cluster-mismatch", AssumptionKind.NOT_MODELLED
     IMAGE = "image", AssumptionKind.NOT_MODELLED
+    BOOT_SETTING = "boot-setting", AssumptionKind.NOT_MODELLED
+    BOOT_ERROR = "boot-error", AssumptionKind.NOT_MODELLED
     FENCING_TIMEOUT = "fencing-timeout", AssumptionKind.NOT_MODELLED
     SETTING_DROPPED = "setting-dropped", AssumptionKind.NOT_MODELLED
     NOT_UPDATED = "not-updated", AssumptionKind.NOT_MODELLED

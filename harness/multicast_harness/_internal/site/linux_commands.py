@@ -183,6 +183,13 @@ def sysctl_path(key: str) -> str:
     return key if key.startswith("net/") else key.translate(str.maketrans("./", "/."))
 
 
+def is_namespace_sysctl(key: str) -> bool:
+    """Return whether a setting belongs to a network namespace, rather than to the whole host."""
+    path = sysctl_path(key)
+    is_canonical = not {"", ".", ".."} & set(path.split("/"))
+    return is_canonical and bool(_NAMESPACE_SYSCTL.fullmatch(path)) and not _GLOBAL_SYSCTL.fullmatch(path)
+
+
 def _abbreviates(word: str, *keywords: str) -> bool:
     return bool(word) and any(keyword.startswith(word) for keyword in keywords)
 
@@ -217,9 +224,7 @@ def _check_sysctl(arguments: Sequence[str]) -> None:
         key, _, value = argument.partition("=")
         if not value:
             raise ValueError(f'"{argument}" is not an assignment; use the form "sysctl -w KEY=VALUE"')
-        path = sysctl_path(key)
-        is_canonical = not {"", ".", ".."} & set(path.split("/"))
-        if not is_canonical or not _NAMESPACE_SYSCTL.fullmatch(path) or _GLOBAL_SYSCTL.fullmatch(path):
+        if not is_namespace_sysctl(key):
             raise ValueError(f"{key} is not allowed because it does not belong to a network namespace")
 
 

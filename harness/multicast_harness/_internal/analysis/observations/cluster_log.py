@@ -117,6 +117,7 @@ class ClusterLog:
             end
             for end in self._failures
             if end.tool == cluster and end.at_s <= at_s and not self._was_off(end.host, end.at_s, at_s)
+            if not self.members(cluster, end.host, at_s)  # systemd can restart it without a step
         )
 
     def survives(self, record: ToolRecord, at_s: float) -> bool:

@@ -14,6 +14,7 @@ from functools import cached_property
 from multicast_harness._internal.plan.neighbours import resolved_in_earlier_release
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+from .boots import BootError, BootRecord
 from .cluster_log import ClusterLog, continue_numbers
 from .connection_log import ConnectionLog
 from .membership import MembershipLog
@@ -111,6 +112,7 @@ class History:
         self.queue_loads: list[QueueLoad] = []
         self.reassembly: dict[tuple[str, int], list[ReassemblyState]] = {}
         """The changes of each reassembly memory, keyed by host and IP version."""
+        self.boot_errors: list[BootError] = []
         self.userspace_routers: list[str] = []
         self.host_checks: dict[tuple[int, str, str, str], HostChecked] = {}
         """The diagnoses of host state, keyed by stream, sender, incoming and outgoing interface."""
@@ -170,7 +172,9 @@ class History:
                     self.userspace_routers.append(record.host)
                 case HostChecked():
                     self.host_checks[record.stream, record.sender, record.incoming, record.outgoing] = record
-                case Phase() | Remark():
+                case BootError():
+                    self.boot_errors.append(record)
+                case Phase() | Remark() | BootRecord():
                     continue
                 case _:
                     tools.append(record)

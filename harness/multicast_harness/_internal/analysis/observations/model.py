@@ -10,13 +10,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.net.protocols.causes import NO_CAUSE, Cause
+from .boots import BootRecord
 
 VIRTUAL_TIME_BUFFER_S = 30.0
-"""The time, in seconds, for which a virtual-time lab buffers datagram arrivals and losses before reporting
-them.
-
-Buffering is used because each report costs many system calls.
-"""
+"""How long a virtual-time lab buffers arrivals and losses, because each report costs many system calls."""
 
 OUTPUT_LIMIT_EXCEEDED = "exceeded the output limit"
 KILLED_BY_RESET = "was killed by a reset of its node"
@@ -591,6 +588,7 @@ Record = (
     | ToolRecord
     | NodeReset
     | NodeBooted
+    | BootRecord
     | PortState
     | QueueLoad
     | ReassemblyState

@@ -37,6 +37,8 @@ def describe_reset(reset: NodeReset) -> str:
         ResetCause.FENCE_AGENT: f"{reset.by} fenced {reset.host}",
         ResetCause.WATCHDOG: f"the watchdog reset {reset.host}",
         ResetCause.PANIC: f"SBD reset {reset.host}",
+        ResetCause.REBOOT: f"{reset.host} rebooted itself",
+        ResetCause.POWER_OFF: f"{reset.host} powered itself off",
     }
     return f"{events[ResetCause(reset.cause)]} at {format_time(round(reset.at_s, 1))}"
 

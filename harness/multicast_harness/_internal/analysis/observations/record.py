@@ -19,6 +19,7 @@ from typing import Any, Self
 
 from multicast_harness._internal.errors import Problem, ScenarioError, write_error
 from multicast_harness._internal.net.protocols.causes import Cause
+from .boots import BootError, BootFinished, JournalLine
 from .causes import parse_cause
 from .model import (
     Arrived,
@@ -100,6 +101,9 @@ KINDS: dict[str, type[Record]] = {
     "fencing-ready": FencingReady,
     "node-reset": NodeReset,
     "node-booted": NodeBooted,
+    "journal": JournalLine,
+    "boot-finished": BootFinished,
+    "boot-error": BootError,
     "port-state": PortState,
     "queue": QueueLoad,
     "program-started": ProgramStarted,

@@ -132,7 +132,15 @@ class Selector:
             selected += reassembly_assumptions(
                 self._history, subject, self._fragmented, is_predicted=self._is_predicted
             )
+        selected += self._boot_errors()
         return tuple(dict.fromkeys((*selected, *self._bypassed_routers(end_time_s(expectation)))))
+
+    def _boot_errors(self) -> Iterator[Assumption]:
+        """Yield an assumption for each error of a booted node, which may not be configured as intended."""
+        for error in self._history.boot_errors:
+            yield AssumptionCode.BOOT_ERROR.assumption(
+                file=str(self._plan.file), reason=error.describe(), node=error.host, subject=error.unit
+            )
 
     def _bypassed_routers(self, until_s: float) -> Iterator[Assumption]:
         """Yield an assumption for each router whose kernel has more state than the lab's forwarding uses."""

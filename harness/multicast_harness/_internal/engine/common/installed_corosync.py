@@ -50,7 +50,7 @@ from .host_programs import InstalledProgram, ProgramRole, ScheduledProgram, addr
 
 _SCRIPT = (
     "import sys; sys.path.append(sys.argv[1]); "
-    "from multicast_harness._internal.engine.node_programs.corosync_node import main; "
+    "from multicast_harness._internal.engine.node_programs.{module} import main; "
     "sys.exit(main(sys.argv[2:]))"
 )
 """The script that runs the daemons and a test application. Its first argument is the source root."""
@@ -68,9 +68,18 @@ _FENCING_PROGRAMS: dict[FencingKind, dict[str, str]] = {
 }
 
 
+def observer_command(plan: Plan, tool: PlanCorosync, hosted: ScheduledProgram) -> tuple[str, ...]:
+    """Return the command that runs only the test application, for a node that starts corosync itself."""
+    return (*_script("corosync_observer"), *_arguments(plan, tool, hosted))
+
+
+def _script(module: str) -> tuple[str, ...]:
+    return sys.executable, "-I", "-S", "-c", _SCRIPT.format(module=module), str(_SOURCE_ROOT)
+
+
 def _command_lines(plan: Plan, tool: PlanCorosync, interface: str) -> Mapping[ProgramRole, tuple[str, ...]]:
     del plan, tool, interface
-    script = (sys.executable, "-I", "-S", "-c", _SCRIPT, str(_SOURCE_ROOT))
+    script = _script("corosync_node")
     return {ProgramRole.SERVER: (*script, "qnetd"), ProgramRole.CLIENT: (*script, "node")}
 
 

@@ -43,6 +43,8 @@ class ProgramSettings:
     """The host paths that stay visible even if they are inside a directory that is private to each node."""
     requested: tuple[Path, ...] = ()
     """The shared paths without the host's Python and PATH. A node with an image sees only these paths."""
+    scenario_directory: Path | None = None
+    """The absolute path of the scenario file's folder, if it may differ from ``directory``."""
     start_date: date
     """The date on which a lab in virtual time starts, at midnight UTC."""
     stall_limit_s: float = _STALL_LIMIT_S
@@ -56,6 +58,13 @@ class ProgramSettings:
     def start_timestamp(self) -> int:
         """The Unix timestamp at which a lab in virtual time starts."""
         return (self.start_date - date(1970, 1, 1)).days * 86400
+
+
+def node_folder(run_folder: Path, node: str) -> Path:
+    """Create and return the folder that a test shares with a node."""
+    folder = run_folder.resolve() / "nodes" / node
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
 
 
 def inherited_variables() -> dict[str, str]:

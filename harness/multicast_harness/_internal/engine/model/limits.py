@@ -32,6 +32,12 @@ def _programs(plan: Plan) -> Iterator[str]:
 
 
 def _linux_state(plan: Plan) -> Iterator[str]:
+    if plan.booted_nodes:
+        yield (
+            f"the model cannot boot {format_names(plan.booted_nodes)}; run the scenario in a lab with "
+            "mcast run --backend virtual --allow-programs"
+        )
+        return
     if not plan.linux_hosts:
         return
     from . import router_firewalls  # noqa: PLC0415  most hosts have no Linux state

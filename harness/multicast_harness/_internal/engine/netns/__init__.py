@@ -6,6 +6,7 @@ process, so the kernel removes them when that process exits for any reason.
 
 from __future__ import annotations
 
+import os
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.observations.model import Remark
@@ -37,10 +38,12 @@ class NetnsBackend:
         """Return the reasons why this backend cannot run the plan."""
         from .network.limits import refusals  # noqa: PLC0415
 
-        if plan.programs and plan.speed != 1:
+        if (plan.programs or plan.booted_nodes) and plan.speed != 1:
             return (
                 "programs run in real time on this backend; set the speed to 1, or use --backend virtual",
             )
+        if plan.booted_nodes and self._wiring is not None:
+            return ('this backend cannot boot a node with "init"; use --backend virtual or netns',)
         if plan.speed != 1 and (plan.native_trees or any(port.runs_lacp for port in plan.live_ports_ever)):
             problem = "LACP and native spanning trees run in real time on this backend"
             return (f"{problem}; set the speed to 1, or use --backend virtual",)
@@ -58,6 +61,14 @@ class NetnsBackend:
             from .fencing.requirements import check_real_time  # noqa: PLC0415
 
             check_real_time(plan)
+        if plan.booted_nodes:
+            from .persistent import cgroups  # noqa: PLC0415
+
+            if os.geteuid() != 0 or not cgroups.is_available():
+                raise HostError(
+                    'in namespaces, a node with "init" needs root and a writable cgroup v2 hierarchy',
+                    "use --backend virtual, or run as root",
+                )
         self.check_programs(plan)
 
     def check_programs(self, plan: Plan) -> None:

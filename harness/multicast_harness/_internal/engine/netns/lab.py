@@ -49,6 +49,7 @@ from .workloads.traffic import Traffic
 
 if TYPE_CHECKING:
     from ..common.programs import Controller
+    from .boot.booted_nodes import BootedNodes
     from .fencing.devices import FencingDevices
     from .persistent.scheduled_programs import ScheduledPrograms
 
@@ -107,11 +108,13 @@ class Lab:
         )
         devices.on_commands = self._traffic.follow_addresses
         devices.on_reset = self._reopen_sockets
-        devices.runs_user_programs = bool(plan.programs or options.controller or options.keep)
+        devices.runs_user_programs = bool(
+            plan.programs or plan.booted_nodes or options.controller or options.keep
+        )
         devices.runs_programs |= devices.runs_user_programs
         self._joining = InitialJoins(plan, devices, self._traffic, self._loop, self._clock, emit)
         self._sandboxes = Sandboxes.for_plan(plan, options.programs, options.images)
-        self._power = NodePower(self._sandboxes, self._loop, plan.speed)
+        self._power = NodePower(self._sandboxes, self._loop, plan.speed, plan.booted_nodes)
         self._follow_in_sandboxes: Callable[[Action], None] = self._power.follow
         """Applies an action to the sandboxes. The supervisor of the user's programs takes this task over."""
         self._stalls = StallMonitor(self._loop, self._clock, emit)
@@ -125,6 +128,7 @@ class Lab:
         self._timeline = Timeline(plan, devices, self._traffic, emit, partial(move_address, plan, devices))
         self._programs: ScheduledPrograms | None = None
         self._fencing: FencingDevices | None = None
+        self._booted: BootedNodes | None = None
         self._followers: list[Callable[[Action], None]] = [
             self._traffic.follow,
             self._tools.follow,
@@ -167,10 +171,11 @@ class Lab:
         self._traffic.open(sends=self._options.controller is None)
         self._stack.callback(self._sandboxes.close)
         self._stack.callback(self._tools.close)
-        self._tools.open()
+        if not self._plan.booted_nodes:
+            self._tools.open()
         if self._plan.programs:
             self._open_programs()
-        if self._plan.installed_fencing or self._options.programs is not None:
+        if self._plan.installed_fencing or self._plan.booted_nodes or self._options.programs is not None:
             self._open_fencing()
         for switch, port in self._options.captures:
             path = self._options.folder / f"{switch}-{port}.pcap"
@@ -195,6 +200,9 @@ class Lab:
             self._joining.join_vxlans()
         self._devices.start(frozenset(switch.name for switch in self._plan.switches) - carriers)
         self._devices.announce_over_vxlans()
+        if self._plan.booted_nodes:
+            self._boot_nodes()
+            began_s = self._loop.now()
         limit_s = _SETTLE_LIMIT_S + self._devices.longest_start_delay_s()
         self._loop.wait_for(self._devices.queriers_settled, limit_s, self._devices.describe_pending_queriers)
         # Let the first queries propagate before any join, so that the set of responders is deterministic.
@@ -247,6 +255,8 @@ class Lab:
         self._devices.catch_up()
         self._drain_frames()
         self._stalls.finish()
+        if self._booted is not None:
+            self._booted.finish()
         self._report_queues(math.inf)
         record_host_states(self._plan, self._options, self._devices.enter_host)
 
@@ -292,6 +302,10 @@ class Lab:
             )
             self._stack.callback(held.close)
             held.on_action = self._update_sandboxes
+            if self._booted is not None and self._fencing is not None:
+                self._fencing.resets.is_enabled = True
+                held.adapt = self._fencing.resets.adapt
+                self._followers.append(held.follow)
             held.open()
         self._phase("hold", self._devices.nsenter_commands())
         self._loop.run_until(float("inf"))
@@ -327,6 +341,21 @@ class Lab:
 
     def _update_sandboxes(self, action: Action) -> None:
         self._follow_in_sandboxes(action)
+        if self._booted is not None:
+            self._booted.follow(action)
+
+    def _boot_nodes(self) -> None:
+        """Boot the nodes on the running switches, and then prepare the tools, which need their addresses."""
+        from .boot.booted_nodes import BootedNodes  # noqa: PLC0415  rarely needed
+
+        assert self._fencing is not None
+        self._phase("boot")
+        parts = self._power, self._fencing.resets, self._devices, self._traffic, self._tools
+        self._booted = BootedNodes(self._plan, *parts, self._loop, self._clock, self._emit)
+        self._stack.callback(self._booted.close)
+        self._booted.start(self._options)
+        self._tools.when_booted = self._power.when_booted
+        self._tools.open()
 
     def _mount_namespace(self, host: str) -> int:
         owner = self._plan.host(host).owner

@@ -109,6 +109,11 @@ class Settings(NamedTuple):
         return list(dict.fromkeys(self.peers.values()))
 
 
+def identify_host(host: str, node_id: int) -> str:
+    """Return the line that tells the parser whose output it reads."""
+    return f"application: host {host} id={node_id}"
+
+
 class _Name(ctypes.Structure):
     _fields_ = (("length", c_uint32), ("value", ctypes.c_char * 128))
 
@@ -164,6 +169,12 @@ class _Client:
             self._descriptor = found.value
         return self.has_connected
 
+    def disconnect(self) -> None:
+        """Release the connection, so that ``connect`` can reach a restarted corosync."""
+        if self.has_connected:
+            self._call("finalize")
+        self._descriptor, self._is_closed = None, False
+
     def descriptor(self) -> int | None:
         """Return a file descriptor that is readable while callbacks are pending, or None if not connected."""
         return None if self._is_closed else self._descriptor
@@ -200,7 +211,7 @@ class Application(_Client):
         self._received: Counter[str] = Counter()
         self._deliveries: list[str] = []
         self._is_virtual = isolation.is_virtual_time()
-        print_line(f"application: host {settings.host} id={settings.node_id}")
+        print_line(identify_host(settings.host, settings.node_id))
         print_line(f"application: peers {' '.join(settings.addresses)}")
 
     def work(self) -> float:
@@ -212,6 +223,7 @@ class Application(_Client):
                 continue  # the cluster is stopping, so the message could not be delivered
             self._queued += 1
             print_line(f"application: sending seq={self._queued}")
+        self._has_joined &= self.has_connected
         if not self._has_joined and self.connect():
             self._has_joined = self._call("join", byref(_Name(length=len(_GROUP), value=_GROUP)))
             self._check_node_id()
@@ -278,7 +290,7 @@ class Application(_Client):
             self._deliveries.append(f"{peer} : {self._settings.cast}, seq={number}, size={length} bytes")
 
 
-class _QuorumMonitor(_Client):
+class QuorumMonitor(_Client):
     """Reports every change of the quorum state that votequorum announces to its clients."""
 
     def __init__(self, settings: Settings) -> None:
@@ -355,7 +367,7 @@ class _RunningConfiguration(_Client):
         return self.connect() and self._call("get", b"quorum.device.model", None, byref(c_size_t()), None)
 
 
-def _is_ring_stable(application: Application, monitor: _QuorumMonitor) -> bool:
+def _is_ring_stable(application: Application, monitor: QuorumMonitor) -> bool:
     """Return whether corosync-qdevice can be started.
 
     Corosync fails an assertion if a device registers while the node is forming a ring with unknown nodes.
@@ -390,7 +402,7 @@ class _Node:
         signal.signal(signal.SIGCHLD, lambda *_: None)
         with _timer_slack():
             corosync = self._start("corosync")
-        application, monitor = Application(settings), _QuorumMonitor(settings)
+        application, monitor = Application(settings), QuorumMonitor(settings)
         while not self._is_interrupted and corosync.returncode is None:
             wait_s = application.work()
             if application.has_connected:  # until then, corosync rejects all connections

@@ -9,6 +9,8 @@ from itertools import product
 from pathlib import Path, PurePosixPath
 
 from multicast_harness._internal.errors import Problem, ScenarioError
+from multicast_harness._internal.image_sources import SourceKind
+from multicast_harness._internal.plan.types.booting import SYSTEMD
 from multicast_harness._internal.plan.types.images import PlanImage
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
@@ -36,7 +38,9 @@ def prepare_images(
         prepared[image.name] = prepare(image.source, plan.file.parent, on_progress)
     if not prepared:
         return plan, prepared
-    if problems := (*_missing_commands(plan, prepared), *_missing_tools(plan, prepared)):
+    problems = [*_missing_systemd(plan, prepared), *_missing_commands(plan, prepared)]
+    problems += _missing_tools(plan, prepared)
+    if problems:
         raise ScenarioError(tuple(dict.fromkeys(problems)))
     _check_transports(plan, prepared)
     plan = replace(plan, images=tuple(_as_prepared(image, prepared.get(image.name)) for image in plan.images))
@@ -56,10 +60,27 @@ def report_preparation(listen: Listener, key: str) -> Callable[[str], None]:
     return lambda stage: listen(PhaseEntered(key=key, phase=stage, real_s=0.0, is_preparation=True))
 
 
+def _missing_systemd(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[Problem]:
+    """Yield an error for each image that a node cannot boot."""
+    booted = {plan.host(node).image for node in plan.booted_nodes}
+    for image in plan.used_images:
+        if image.name not in booted:
+            continue
+        if image.source.kind is SourceKind.DEBIAN and not image.source.installed:
+            remedy = 'add "installed: true"'
+        elif not _is_file(prepared[image.name].root, PurePosixPath(SYSTEMD)):
+            remedy = "add the package systemd"
+        else:
+            continue
+        message = f'a node with "init" cannot boot the image {image.name}; {remedy}'
+        yield Problem(file=plan.file, line=image.line, column=1, message=message)
+
+
 def _missing_commands(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[Problem]:
     """Yield an error for each program that no image of its host can run."""
     for program in plan.programs:
-        if not (initial := plan.host(program.host).image):
+        # A booted node can get a program from its files or from an earlier program.
+        if not (initial := plan.host(program.host).image) or program.host in plan.booted_nodes:
             continue
         obstacles = [_describe_obstacle(program, prepared[name]) for name in plan.images_of(program.host)]
         if all(obstacles):

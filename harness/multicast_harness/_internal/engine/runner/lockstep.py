@@ -20,7 +20,7 @@ from ..common.processor_watch import ProcessorWatch
 from ..common.programs import Advance, Call, Finish, LabConnection, Reply, Request
 from . import backends
 from .folder import LOG
-from .pool import GRACE_PER_HOST_S, GRACE_S
+from .pool import grace_period_s
 from .workers import Worker, check_host
 
 if TYPE_CHECKING:
@@ -46,7 +46,7 @@ class _ChildConnection:
     def __init__(self, backend: Backend, plan: Plan, options: Options, emit: Emit) -> None:
         self._emit = emit
         self._log = options.folder / LOG
-        self._grace_s = GRACE_S + GRACE_PER_HOST_S * len(plan.hosts)
+        self._grace_s = grace_period_s(plan)
         self._is_idle = False
         self._processors = ProcessorWatch(memfd_create("stalls"))
         options = replace(options, stall_log=self._processors.log)

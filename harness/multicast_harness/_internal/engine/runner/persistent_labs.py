@@ -23,7 +23,7 @@ from .keep_running import name_of as name_of  # noqa: PLC0414  re-exported
 from .keep_running import of_run as of_run  # noqa: PLC0414  re-exported
 from .limit_locations import check_supported
 from .outcome import Outcome
-from .pool import GRACE_PER_HOST_S, GRACE_S
+from .pool import grace_period_s
 from .program_checks import check_allowed
 from .recorder import HOLD_PHASE
 from .workers import Lab, Worker, check_host, outlive_parent
@@ -137,7 +137,7 @@ def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> 
 
 
 def _wait_until_ready(worker: Worker, plan: Plan, listen: Listener, log: int) -> None:
-    end_s = time.monotonic() + GRACE_S + GRACE_PER_HOST_S * len(plan.hosts)
+    end_s = time.monotonic() + grace_period_s(plan)
     poll = select.poll()
     poll.register(worker.pipe, select.POLLIN)
     poll.register(worker.pidfd, select.POLLIN)
@@ -147,7 +147,9 @@ def _wait_until_ready(worker: Worker, plan: Plan, listen: Listener, log: int) ->
         try:
             poll.poll(_POLL_INTERVAL_S * 1000)
             if time.monotonic() > end_s:
-                error = error or LabError(f"timed out after {GRACE_S:.0f} s while building the lab")
+                error = error or LabError(
+                    f"timed out after {grace_period_s(plan):.0f} s while building the lab"
+                )
                 worker.kill()
         except KeyboardInterrupt:
             interrupted = True

@@ -15,6 +15,8 @@ from functools import partial
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
 from multicast_harness._internal.net.sockets.termination_signals import signals_blocked
+from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S
+from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
 from ..common import neighbour_table
 from ..common.processor_watch import ProcessorWatch
@@ -401,7 +403,7 @@ class Pool:
             if now_s - running.interrupted_s > TEAR_DOWN_LIMIT_S:
                 running.worker.kill()
             return
-        grace_s = GRACE_S + GRACE_PER_HOST_S * len(plan.hosts)
+        grace_s = grace_period_s(plan)
         limit_s = plan.duration_s / plan.speed + grace_s * load.COST_FACTORS.get(
             running.job.request.backend.partition(":")[0], 1
         )
@@ -509,3 +511,8 @@ def _crash_outcome(running: _Running, ending: str) -> Outcome:
         real_s=time.monotonic() - running.began_s,
         error=LabError("\n".join((message, *tail))),
     )
+
+
+def grace_period_s(plan: Plan) -> float:
+    """Return the real time that a lab may need in addition to its scenario."""
+    return GRACE_S + GRACE_PER_HOST_S * len(plan.hosts) + (BOOT_LIMIT_S if plan.booted_nodes else 0.0)

@@ -1,4 +1,4 @@
-"""Write the output of probe tools and user programs to ``<name>-<host>.txt`` in the run folder.
+"""Write journals, and the output of probe tools and programs, to ``<name>-<host>.txt`` in the run folder.
 
 The files show the output as an engineer would have seen it on that node, and ``mcast read`` can parse them.
 """
@@ -10,6 +10,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self, TextIO
 
+from multicast_harness._internal.analysis.observations.boots import JournalLine
 from multicast_harness._internal.analysis.observations.model import (
     ProgramOutput,
     ProgramStarted,
@@ -48,6 +49,9 @@ class Transcripts:
 
     def write(self, record: Record) -> None:
         """Store one record. Raises HostError if a file cannot be written."""
+        if isinstance(record, JournalLine):
+            self._append("journal", record.host, f"{record.text}\n")
+            return
         self._recorder.write(record)
         self.records.append(record)
         if isinstance(record, ToolOutputLine):

@@ -44,6 +44,8 @@ class ErrorCollector:
         self._count = 0
         self._lines: dict[Loc, str] = {}
         self.assumptions: list[Assumption] = []
+        self.directory = variant.file.parent
+        """The folder to which the paths in the scenario are relative."""
 
     def __len__(self) -> int:
         """Return the number of validation errors, including errors that were counted but not listed."""

@@ -170,6 +170,9 @@ def _lines(plan: Plan) -> Iterator[str]:
 def _linux_state(host: PlanHost) -> Iterator[str]:
     if host.image:
         yield f"    image {host.image}"
+    if host.init is not None:
+        yield "    boots systemd"
+        yield from (f"    files from {folder}" for folder in host.init.folders)
     if not host.managed:
         yield "    not configured by the lab"
     for command in host.commands:

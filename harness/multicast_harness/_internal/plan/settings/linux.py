@@ -59,5 +59,9 @@ def with_linux(host: PlanHost, written: Nodes | Router, loc: Loc, mistakes: Erro
     if written.tagged and is_planned and not written.linux.managed:
         message = '"tagged" has no effect with "managed: off"; use a command under "linux" instead'
         mistakes.add((*loc, "tagged"), message, key=True)
+    if isinstance(written, Nodes) and written.init is not None:
+        from .boot_files import plan_init  # noqa: PLC0415  most nodes do not boot
+
+        host = replace(host, init=plan_init(written.init.files, host.owner, (*loc[:3], "init"), mistakes))
     commands, files = read_linux(written.linux, (*loc[:3], "linux"), mistakes)
     return replace(host, commands=commands, files=files, managed=written.linux.managed)

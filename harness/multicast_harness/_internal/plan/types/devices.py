@@ -15,6 +15,7 @@ from multicast_harness._internal.net.protocols.snooping_config import SnoopingCo
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.site.linux_commands import LinuxCommand
+from .booting import PlanInit
 from .by_protocol import NEITHER, ByProtocol
 from .filters import SwitchFilter
 from .impairment import Impairment
@@ -246,6 +247,8 @@ class PlanHost:
     files: HostFiles = optional(())  # noqa: RUF009  declares a field
     image: str = optional("")
     """The name of the initial image of the node or router, if it has one."""
+    init: PlanInit | None = optional(None)  # noqa: RUF009  declares a field
+    """The settings of a node that boots the systemd of its image."""
 
     @property
     def has_linux_state(self) -> bool:

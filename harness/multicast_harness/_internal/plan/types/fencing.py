@@ -37,6 +37,8 @@ class ResetCause(Enum):
     FENCE_AGENT = "fence-agent"
     WATCHDOG = "watchdog"
     PANIC = "panic"
+    REBOOT = "reboot"
+    POWER_OFF = "power-off"
 
 
 class FencingKind(Enum):

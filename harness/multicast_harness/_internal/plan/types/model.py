@@ -357,6 +357,11 @@ class Plan:
                 image = action.image or image
         return replace(host, files=tuple(files.items()), image=image)
 
+    @cached_property
+    def booted_nodes(self) -> tuple[str, ...]:
+        """The nodes that boot the systemd of their image."""
+        return tuple(host.name for host in self.hosts if host.init and not host.node)
+
     def images_of(self, name: str) -> tuple[str, ...]:
         """Return the names of the images that the owner of an interface has at any time."""
         host = self.host(name)
@@ -429,7 +434,8 @@ class Plan:
     def lab_only_features(self) -> tuple[str, ...]:
         """Descriptions of the features of the network that only a lab can evaluate."""
         features = {
-            '"linux" commands and files': self.linux_hosts,
+            '"linux" commands and files': set(self.linux_hosts).difference(self.booted_nodes),
+            "booted nodes": self.booted_nodes,
             "bulk traffic and priorities": self.has_congestion,
             "a reload of corosync": self.has_reloads,
             "connection probes": self.connections,

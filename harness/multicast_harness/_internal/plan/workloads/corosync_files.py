@@ -27,6 +27,7 @@ from multicast_harness._internal.scenario.sections.cluster_options import Quorum
 from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
 from multicast_harness._internal.site.host_files import parse_hosts
+from ..settings.boot_files import read_boot_files
 from ..types.devices import PlanHost
 from ..types.implementations import Made
 from ..types.tool_use import Use
@@ -36,6 +37,7 @@ from .corosync_settings import ring_settings
 
 _ADDED_ADDRESS = re.compile(r"\ba\w* (?:add|replace) (?:local )?([0-9a-f.:]+)")
 """An address that a node's ``ip address`` command adds."""
+_IDENTIFYING_FILES = (CONFIG_FILE, "/etc/hosts", "/etc/hostname")
 _REPLACED_KEYS = frozenset(
     (
         *CorosyncSettings.model_fields,
@@ -124,6 +126,8 @@ def read_node_files(use: Use[CorosyncUse], cluster: CorosyncFields) -> dict[str,
             continue
         host = _with_files_at(use, device, _first_start_s(use, cluster, device))
         if CONFIG_FILE not in dict(host.files):
+            if host.init is not None:
+                use.mistake("corosync", f'{host.owner} has no {CONFIG_FILE}; add it to its "init" files')
             continue
         if use.common["made"] is not Made.SYSTEM:
             _assume(use, "corosync", f'{CONFIG_FILE} of {host.owner} is only used with "tool: system"')
@@ -167,6 +171,8 @@ def _file_steps(use: Use[CorosyncUse], host: PlanHost) -> Iterator[tuple[float, 
 
 def _with_files_at(use: Use[CorosyncUse], host: PlanHost, at_s: float) -> PlanHost:
     files = dict(host.files)
+    if host.init is not None:
+        files.update(read_boot_files(host.init, use.mistakes.directory, _IDENTIFYING_FILES))
     for step_s, replaced in _file_steps(use, host):
         if step_s <= at_s:
             files.update(replaced)

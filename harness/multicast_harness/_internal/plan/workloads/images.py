@@ -62,6 +62,7 @@ def image_assumptions(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption
                 yield unused_install(plan, action, outdated)
     for tool in plan.tools:
         hosts = [host for host in (*tool.parties, *tool.helpers) if plan.images_of(host)]
+        hosts = [host for host in hosts if not plan.host(host).init]  # the tool tests the booted network
         if hosts and tool.made is Made.NATIVE:
             where = variant.where(("traffic", tool.name), key=True)
             reason = (

@@ -12,8 +12,8 @@ if TYPE_CHECKING:
 
 
 def runs_real_programs(plan: Plan) -> bool:
-    """Return whether a plan runs user programs or installed tools."""
-    return bool(plan.programs) or any(tool.made is Made.SYSTEM for tool in plan.tools)
+    """Return whether a plan runs user programs, systemd or installed tools."""
+    return bool(plan.programs or plan.booted_nodes) or any(tool.made is Made.SYSTEM for tool in plan.tools)
 
 
 def installed_clusters(plan: Plan) -> list[PlanCorosync]:

@@ -66,6 +66,10 @@ def plan_tools(
         use = Use(written=written, common=common, names=names, mistakes=mistakes, devices=hosts, steps=steps)
         found.append(PLAN_CLASSES[type(written)].planned(use))
     _check_ports(found, scenario.speed, mistakes)
+    if any(host.init for host in hosts):
+        from .booting import check_booted_nodes  # noqa: PLC0415  most nodes do not boot
+
+        check_booted_nodes(scenario, names, hosts, found, mistakes)
     return tuple(found)
 
 

@@ -4,7 +4,7 @@ from typing import Annotated, Self
 
 from pydantic import Discriminator, Field, StringConstraints, Tag, model_validator
 
-from ..fields import DeviceName, Name, OnOff
+from ..fields import DeviceName, Name, OnOff, Texts
 from ..strict import Strict
 
 _Verbatim = Annotated[str, StringConstraints(strip_whitespace=False)]
@@ -54,6 +54,14 @@ class Linux(_IncludingState):
         True,
         description="If off, the lab creates the interfaces but leaves them down and unconfigured. The "
         '"address" key then only names the address that the traffic uses.',
+    )
+
+
+class Init(Strict):
+    """The settings of a node that boots the systemd of its image."""
+
+    files: Texts = Field(
+        (), description="Folders that are copied over the image, in order. {node} is the node's name."
     )
 
 

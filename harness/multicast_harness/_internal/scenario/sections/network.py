@@ -41,7 +41,7 @@ from .bonds import Bond
 from .firewall import Firewall as Firewall  # noqa: PLC0414  re-exported
 from .hosts import EmulatedHost
 from .links import CableImpairments, SpanningTree
-from .linux import Linux
+from .linux import Init, Linux
 from .queriers import MldQuerierSetting, QuerierSetting, settings_or_switch
 from .routes import RoutesSetting
 from .switches import Switch
@@ -75,6 +75,10 @@ _STARTS = (
 )
 _IMPAIR = "One impairment, or a list of impairments, that applies to the link from the start."
 _IMAGE = 'The name of an entry under "images", from which the host runs its programs and installed tools.'
+_REPLACED_BY_INIT = (
+    "linux", "firewall", "starts", "host", "querier", "mld_querier", "rp_filter", "igmp_version",
+    "mld_version", "igmp_max_memberships",
+)  # fmt: skip
 _LINUX = "Native commands and files for the host. Only labs can apply them."
 _EMULATED_HOST_HINTS = {
     "igmp_version": 'set "version" under "host" instead',
@@ -275,6 +279,19 @@ class Nodes(Plugged):
     linux: Linux | None = Field(None, description=_LINUX)
     image: str | None = Field(None, min_length=1, description=_IMAGE)
     starts: Length | None = Field(None, description=_STARTS)
+    init: Init | None = Field(None, description="Boot the image's systemd, which configures the network.")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _leave_network_to_init(cls, data: Any) -> Any:
+        if not isinstance(data, Mapping) or data.get("init") is None:
+            return data
+        if not data.get("image"):
+            raise ValueError('"init" boots the systemd of an image; add "image"')
+        for key in _REPLACED_BY_INIT:
+            if data.get(key) is not None:
+                raise ValueError(f'"{key}" cannot be combined with "init"; configure the node in its files')
+        return {**data, "linux": {"managed": False}}
 
     @property
     def default_nic(self) -> str:

@@ -74,11 +74,11 @@ class NodeResets:
         if boots:
             self.power_on(node)
 
-    def power_on(self, node: str) -> None:
-        """Start a node that is off after a reset."""
+    def power_on(self, node: str, after_s: float = BOOT_S) -> None:
+        """Start a node that is off after a reset. The node's fencing policy overrides ``after_s``."""
         if self._tracker.is_reset(node) and node not in self._boots_s:
             policy = self._plan.installed_fencing.get(node)
-            due_s = self._boots_s[node] = self._loop.now() + (BOOT_S if policy is None else policy.boot_s)
+            due_s = self._boots_s[node] = self._loop.now() + (after_s if policy is None else policy.boot_s)
             self._loop.call_at(due_s, partial(self._boot, node, due_s))
 
     def _boot(self, node: str, due_s: float) -> None:

@@ -143,7 +143,7 @@ class HostStates:
         host = self._plan.host(name)
         initial: list[HostCommand] = []
         for action in self._plan.actions:
-            if action.target == name and action.at_s == 0:
+            if action.target == name and action.at_s == 0 and host.init is None:
                 initial += action.commands
         if name in self._history:
             self._history[name] = [*host.commands, *initial]

@@ -98,6 +98,15 @@ class LivePorts:
             text = f"this kernel has no bridge VLAN filtering, so {format_names(trunks)} carry only their "
             self._emit(Remark(at_s=0.0, text=f"{text}native VLAN; use --backend virtual for tagged frames"))
 
+    def settle(self) -> None:
+        """Run the lab until the ports whose hosts have just booted forward."""
+        loop, monitors = self._loop, self._monitors
+        loop.wait_until(lambda: not self._is_negotiating(), loop.now() + _NEGOTIATION_LIMIT_S)
+        for monitor in monitors:
+            monitor.update()
+        delay_s = max((monitor.port.forward_delay_s for monitor in monitors), default=0.0) + LACP_TICK_S
+        loop.wait_until(lambda: not any(map(PortMonitor.is_blocking, monitors)), loop.now() + delay_s)
+
     def _wait_for_updelay(self, host: PlanHost, wait: Callable[[float], None]) -> None:
         """Wait until the bonds of a host use all members, as they do on a host that has been up for long."""
         with inside(self._fabric.host_fd(host.name)):

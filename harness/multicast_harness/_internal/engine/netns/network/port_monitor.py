@@ -60,6 +60,10 @@ class PortMonitor:
         """Return whether any member has a carrier but is not in use."""
         return not {PortStatus.FORWARDING, PortStatus.DOWN}.issuperset(self._fabric.member_states(self.port))
 
+    def is_blocking(self) -> bool:
+        """Return whether any VLAN is waiting for the end of its forward delay."""
+        return bool(self._blocked_until_s)
+
     def start(self) -> None:
         """Connect a port that is up before the switches start, without any forward delay."""
         is_up = self._read_members()

@@ -75,6 +75,8 @@ class LabDaemon:
         self._power = power
         self.on_action: Callable[[Action], None] = power.follow
         """Applies each action to the sandboxes and to the programs in them."""
+        self.adapt: Callable[[Action], Action] = lambda action: action
+        """Returns the effect that a step has, given that nodes may have reset themselves."""
         self._entered: set[str] = set()
         self._user = os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)
         self._visitors = ControlServer(
@@ -99,8 +101,13 @@ class LabDaemon:
         self._visitors.listen(self._keep.address)
 
     def _execute(self, timeline: Timeline, action: Action) -> None:
+        action = self.adapt(action)
         timeline.carry_out(action)
         self.on_action(action)
+        self.follow(action)
+
+    def follow(self, action: Action) -> None:
+        """Note an action that has been executed."""
         if action.kind is ActionKind.BOOT:
             self._entered.discard(action.target)  # the new network namespace has no control socket
 

@@ -92,6 +92,7 @@ class Lockstep:
     def _handle(self, request: StartProgram | SignalProgram | FollowPlan | Advance | Flush) -> None:
         match request:
             case StartProgram():
+                self._programs.power.wait_for_boot(request.host)
                 self._programs.start(request)
             case SignalProgram():
                 self._programs.signal(request.program, request.host, request.number)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import signal
+from collections.abc import Callable
 from functools import partial
 
 from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S
 from multicast_harness._internal.plan.types.model import Action, ActionKind
 from .sandboxes import Sandboxes
 
@@ -16,15 +18,21 @@ _SHUTDOWN_S = 1.5
 class NodePower:
     """Freezes and ends the processes of hosts, and knows which hosts cannot run a program.
 
-    ``speed`` is the number of scenario seconds per real second.
+    ``speed`` is the number of scenario seconds per real second. ``booted_nodes`` run systemd, which stops
+    their processes itself.
     """
 
-    def __init__(self, sandboxes: Sandboxes, loop: Loop, speed: float) -> None:
+    def __init__(
+        self, sandboxes: Sandboxes, loop: Loop, speed: float, booted_nodes: tuple[str, ...] = ()
+    ) -> None:
         self.sandboxes = sandboxes
         self._loop = loop
         self._speed = speed
         self.off: set[str] = set()
         self.paused: set[str] = set()
+        self._booted_nodes = booted_nodes
+        self.booting: dict[str, list[Callable[[], None]]] = {}
+        """The nodes whose boot has not finished, each with the functions that wait for it."""
         self._ending: dict[str, Action] = {}
         """The step that has stopped each host whose processes have not been killed yet."""
 
@@ -33,6 +41,26 @@ class NodePower:
         if host in self.off:
             return f"{host} is off; boot it first"
         return f"{host} is paused; resume it first" if host in self.paused else ""
+
+    def when_booted(self, host: str, function: Callable[[], None]) -> None:
+        """Call a function now, or when a booting host has finished. A loss of power cancels the call."""
+        if host in self.booting:
+            self.booting[host].append(function)
+        else:
+            function()
+
+    def finish_boot(self, host: str) -> None:
+        """Call the functions that wait for the boot of a host."""
+        for function in self.booting.pop(host):
+            function()
+
+    def wait_for_boot(self, host: str) -> None:
+        """Run the lab while a host is booting. Raises LabError if the host keeps rebooting."""
+        self._loop.wait_for(
+            lambda: host not in self.booting or host in self.paused,
+            2 * BOOT_LIMIT_S,
+            lambda: f"the boot of {host}",
+        )
 
     def follow(self, action: Action, spared_groups: tuple[int, ...] = ()) -> None:
         """Apply an action. ``spared_groups`` stay stopped at a resume, and get no SIGTERM at a shutdown."""
@@ -44,6 +72,8 @@ class NodePower:
             case ActionKind.RESUME:
                 self.paused.discard(host)
                 send(signal.SIGCONT, spared_groups)
+            case ActionKind.SHUTDOWN if host in self._booted_nodes:
+                self._power_off(action, BOOT_LIMIT_S)
             case ActionKind.SHUTDOWN:
                 send(signal.SIGTERM, spared_groups)
                 send(signal.SIGCONT)
@@ -66,6 +96,7 @@ class NodePower:
 
     def _power_off(self, action: Action, after_s: float) -> None:
         self.paused.discard(action.target)
+        self.booting.pop(action.target, None)
         self.off.add(action.target)
         self._ending[action.target] = action
         self._loop.call_at(self._loop.now() + after_s / self._speed, partial(self._kill, action))

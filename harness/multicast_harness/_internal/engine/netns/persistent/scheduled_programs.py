@@ -88,7 +88,8 @@ class ScheduledPrograms:
             self._ending |= {key: False for key in self._running if key[1] == action.target}
             self._waiting = {key: None for key in self._waiting if key[1] != action.target}
         elif action.program is not None:
-            self._control(action, action.program.name, action.program.operation)
+            control = partial(self._control, action, action.program.name, action.program.operation)
+            self._supervisor.power.when_booted(action.target, control)
 
     def flush(self) -> None:
         """Record all exits and all output so far."""
@@ -123,7 +124,9 @@ class ScheduledPrograms:
     def _start_with_host(self, key: _Key) -> None:
         """Perform a delayed start, unless a step has stopped or paused the host in the meantime."""
         power = self._supervisor.power
-        if key[1] in power.paused:
+        if key[1] in power.booting:
+            power.when_booted(key[1], partial(self._start_with_host, key))
+        elif key[1] in power.paused:
             self._waiting[key] = None
         elif key[1] not in power.off and (key not in self._running or key in self._ending):
             self._start(key)

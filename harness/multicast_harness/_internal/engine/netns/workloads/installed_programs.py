@@ -9,11 +9,13 @@ import ctypes
 import subprocess
 
 from multicast_harness._internal.engine.common.host_programs import ProgramRole, ScheduledProgram
+from multicast_harness._internal.engine.common.installed_corosync import observer_command
 from multicast_harness._internal.engine.common.probe_programs import KINDS, installed_program
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from ..linux.interfaces import interface_of
 from ..linux.sockets import INTERFACE
 from .probe_process import SETPRIV, find
@@ -108,5 +110,7 @@ def command_line(
 
 def scheduled_command_line(plan: Plan, tool: PlanTool, hosted: ScheduledProgram) -> tuple[str, ...]:
     """Return the complete command line of one scheduled program. Call it in the host's namespace."""
+    if isinstance(tool, PlanCorosync) and plan.host(hosted.host).init:
+        return observer_command(plan, tool, hosted)
     common = command_line(plan, tool, hosted.role, interface_of(plan.host(hosted.host)))
     return (*common, *installed_program(tool).arguments(plan, tool, hosted))

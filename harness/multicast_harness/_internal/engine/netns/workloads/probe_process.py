@@ -50,8 +50,8 @@ def find(program: str) -> str | None:
     return find_tool(program)
 
 
-class _Output:
-    """One output stream of the process, split into lines."""
+class OutputLines:
+    """One output stream of a process, split into lines."""
 
     def __init__(self, descriptor: int, loop: Loop, on_line: Callable[[str], None]) -> None:
         os.set_blocking(descriptor, False)
@@ -59,12 +59,12 @@ class _Output:
         self._loop = loop
         self._on_line = on_line
         self._rest = bytearray()
-        self._is_open = True
+        self.is_open = True
         loop.watch(descriptor, self.read)
 
     def read(self) -> None:
         """Read the available output and report each complete line."""
-        while self._is_open:
+        while self.is_open:
             try:
                 data = os.read(self._descriptor, _READ_SIZE)
             except BlockingIOError:
@@ -88,9 +88,9 @@ class _Output:
 
     def close(self) -> None:
         """Close the stream and report any unterminated last line."""
-        if not self._is_open:
+        if not self.is_open:
             return
-        self._is_open = False
+        self.is_open = False
         self._loop.unwatch(self._descriptor)
         os.close(self._descriptor)
         if self._rest:
@@ -136,8 +136,8 @@ class ToolProcess:
             os.close(error_writer)
         self.pid = self._process.pid
         self._outputs = (
-            _Output(reader, loop, lambda line: on_line(line, False)),
-            _Output(error_reader, loop, lambda line: on_line(line, True)),
+            OutputLines(reader, loop, lambda line: on_line(line, False)),
+            OutputLines(error_reader, loop, lambda line: on_line(line, True)),
         )
         self._pidfd = pidfd_open(self.pid)
         loop.watch(self._pidfd, self._ended)

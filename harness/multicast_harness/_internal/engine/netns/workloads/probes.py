@@ -99,6 +99,8 @@ class Probes:
         self._parts: list[tuple[ScheduledProgram, Part]] = []
         self._waiting: set[Part] = set()
         """The programs whose start has been scheduled."""
+        self.when_booted: Callable[[str, Callable[[], None]], None] = lambda _, start: start()
+        """Calls a function as soon as a node is no longer booting."""
         self.early_joins = _EarlyJoins(plan, loop, clock, devices)
 
     # --- phases -------------------------------------------------------------------------------------------
@@ -216,6 +218,12 @@ class Probes:
                 if hosted.host == action.target and isinstance(part, InstalledProbe):
                     part.set_paused(paused=action.kind is ActionKind.PAUSE)
 
+    def clusters_on(self, node: str) -> Iterator[tuple[PlanCorosync, HostToolRecorder]]:
+        """Yield each installed cluster on any interface of a node, with the node's recorder."""
+        for host in self._plan.interfaces_of(node):
+            for cluster, account, _ in self._corosync_on(host.name):
+                yield cluster, account
+
     def _replace_files(self, host: str, at_s: float) -> None:
         for cluster, _, node in self._corosync_on(host):
             if node is not None:
@@ -248,10 +256,13 @@ class Probes:
         """
         parts = [part for part in parts if part in self._waiting]
         self._waiting.difference_update(parts)
+        # A built-in program needs its address. The application of a cluster waits for corosync itself.
+        builtin = (entry for entry in self._parts if isinstance(entry[1], BuiltinProbe))
+        nodes = {part: self._plan.host(hosted.host).owner for hosted, part in builtin}
         for part in parts:
-            part.open()
+            self.when_booted(nodes.get(part, ""), part.open)
         for part in parts:
-            part.start()
+            self.when_booted(nodes.get(part, ""), part.start)
 
     def finish(self) -> None:
         """Stop the probe programs that are still running at the end of the scenario, and wait for their

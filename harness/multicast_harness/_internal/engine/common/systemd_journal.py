@@ -1,0 +1,152 @@
+"""Parse the journal of a booted node, and find its errors and its unfinished jobs.
+
+The fields are described in systemd.journal-fields(7), and the message IDs in systemd's catalogue.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import defaultdict, deque
+from dataclasses import dataclass
+from enum import Enum
+
+from multicast_harness._internal.analysis.observations.boots import BootErrorKind
+from multicast_harness._internal.secrets import redact
+from multicast_harness._internal.terminal import strip_controls
+
+FOLLOW_SCRIPT = """
+until set -- /run/log/journal/*/system.journal; [ -s "$1" ]; do sleep 0.1; done
+exec journalctl --directory=/run/log/journal --follow --lines=all --all --quiet --output=json \
+--output-fields=MESSAGE,MESSAGE_ID,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT,_PID,JOB_ID,JOB_RESULT,EXIT_CODE,\
+EXIT_STATUS,CONFIG_FILE,PRIORITY
+"""
+"""The shell script whose output ``parse_entry`` reads."""
+_QUOTED_LINES = 4
+_KILLED_BY_SIGNAL = 128
+_FAILED_JOBS = frozenset({"dependency", "timeout", "assert", "unsupported"})
+"""The results of a job whose unit does not start, although it may never enter the failed state."""
+_FAILED_SCRIPT = re.compile(r"run-parts: .*(?:exited with return code|failed to exec)")
+"""An error that the preceding lines explain."""
+_HOOK_ERRORS = {
+    "networking": re.compile(r"^(?:error|warning): "),
+    "systemd-sysctl": re.compile(r"Couldn't write|not an assignment"),
+    "systemd-udevd": re.compile(r"failed with exit code|Failed to (?:write|execute)|^/etc/udev/.*:\d+"),
+    "systemd-networkd": re.compile(r"^[\w.-]+: (?:Failed$|Could not |.* could not be created)"),
+    "init": re.compile(r"deleted to break ordering cycle"),
+}
+"""The errors that do not fail a unit, by the name of the unit that logs them."""
+_COMMAND_ERROR = re.compile(
+    r"^/\S+: (?:line )?\d+: |^(?:ip6?|eb|arp)tables[\w-]*(?: v\d.*)?: |^Bad argument |^RTNETLINK answers: "
+    r"|^Cannot find device |^sysctl: "
+)
+"""The errors of a shell or a network tool, after which a script continues."""
+
+
+class SystemEvent(Enum):
+    """The messages of systemd to which a lab reacts."""
+
+    BOOT_FINISHED = "b07a249cd024414a82dd00cd181378ff"
+    UNIT_FAILED = "d9b373ed55a64feb8242e02dbe79a49c"
+    UNIT_ENDED = "7ad2d189f7e94e70a38c781354912448"
+    UNIT_STARTED = "39f53479d3a045ac8e11786248231fbf"
+    PROCESS_EXITED = "98e322203f7a4ed290d09fe03c09fe15"
+
+
+_EVENTS = {event.value: event for event in SystemEvent}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class JournalEntry:
+    """An entry without secrets. ``unit`` has logged it, or is its subject if systemd has logged it."""
+
+    monotonic_s: float
+    source: str
+    unit: str
+    message: str
+    priority: int
+    event: SystemEvent | None = None
+    job: str = ""
+    job_result: str = ""
+    status: int = 0
+    """The exit status of a process, or 128 plus the number of the signal that has killed it."""
+    invalid_file: str = ""
+    """The configuration file about which a program of systemd complains."""
+
+
+def parse_entry(line: str) -> JournalEntry | None:
+    """Parse a line of ``FOLLOW_SCRIPT``. Return None if it is a message of journalctl itself."""
+    try:
+        fields = defaultdict(str, {name: _text(value) for name, value in json.loads(line).items()})
+    except ValueError:
+        return None
+    source = fields["SYSLOG_IDENTIFIER"]
+    manager = fields if fields["_PID"] == "1" else defaultdict(str)
+    is_killed = manager["EXIT_CODE"] in {"killed", "dumped"}
+    return JournalEntry(
+        monotonic_s=int(fields["__MONOTONIC_TIMESTAMP"]) / 1e6,
+        source=source,
+        # journald cannot look up the unit of a process that has already exited.
+        unit=manager["UNIT"] or fields["_SYSTEMD_UNIT"] or f"{source}.service",
+        message=redact(fields["MESSAGE"]),
+        priority=int(fields["PRIORITY"]) if fields["PRIORITY"].isdecimal() else 0,
+        event=_EVENTS.get(manager["MESSAGE_ID"]),
+        job=manager["JOB_ID"],
+        job_result=manager["JOB_RESULT"],
+        status=int(manager["EXIT_STATUS"] or 0) + (_KILLED_BY_SIGNAL if is_killed else 0),
+        invalid_file=fields["CONFIG_FILE"],
+    )
+
+
+def _text(value: object) -> str:
+    """Decode a field, which is a list of numbers if it is not printable UTF-8."""
+    if isinstance(value, list) and all(isinstance(item, int) for item in value):
+        value = bytes(value).decode(errors="replace")
+    return strip_controls(str(value)).replace("\n", " ").strip()
+
+
+@dataclass(frozen=True, slots=True)
+class LoggedError:
+    """An error in a journal. The fields are those of ``BootError``."""
+
+    kind: BootErrorKind
+    unit: str
+    messages: tuple[str, ...] = ()
+
+
+class BootLog:
+    """Follows the journal of one boot."""
+
+    def __init__(self) -> None:
+        self._recent: defaultdict[str, deque[str]] = defaultdict(lambda: deque(maxlen=_QUOTED_LINES))
+        """The last messages of each unit that no error has quoted yet."""
+        self._jobs: dict[str, str] = {}
+        """The message that announced the running job of each unit."""
+
+    def feed(self, entry: JournalEntry) -> LoggedError | None:
+        """Process an entry, and return the error that it reports, if any."""
+        unit, message = entry.unit, entry.message
+        if entry.job and not entry.job_result:
+            self._jobs[unit] = message
+            self._recent[unit].clear()
+            return None
+        if entry.job or entry.event in {SystemEvent.UNIT_FAILED, SystemEvent.UNIT_ENDED}:
+            self._jobs.pop(unit, None)
+        self._recent[unit].append(message)
+        if entry.event is SystemEvent.UNIT_FAILED or entry.job_result in _FAILED_JOBS:
+            return LoggedError(BootErrorKind.UNIT, unit, tuple(self._recent.pop(unit)))
+        if _FAILED_SCRIPT.match(message):
+            return LoggedError(BootErrorKind.HOOK, unit, tuple(self._recent.pop(unit)))
+        pattern = _HOOK_ERRORS.get(unit.rpartition(".")[0])
+        is_invalid = entry.invalid_file.startswith("/etc/")
+        if is_invalid or _COMMAND_ERROR.match(message) or (pattern and pattern.search(message)):
+            del self._recent[unit]
+            return LoggedError(BootErrorKind.HOOK, unit, (message,))
+        return None
+
+    def unfinished_jobs(self) -> list[LoggedError]:
+        """Return an error for each running job."""
+        return [
+            LoggedError(BootErrorKind.UNFINISHED, unit, (message, *self._recent[unit]))
+            for unit, message in self._jobs.items()
+        ]

@@ -1,0 +1,1 @@
+"""Nodes that boot the systemd of their image."""

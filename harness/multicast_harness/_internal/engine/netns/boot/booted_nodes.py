@@ -1,0 +1,171 @@
+"""Boot the nodes that have ``init``, and follow their power steps and their own reboots."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import partial
+
+from multicast_harness._internal.analysis.observations.boots import BootFinished
+from multicast_harness._internal.engine.common.base import Emit, Options
+from multicast_harness._internal.engine.common.programs import node_folder
+from multicast_harness._internal.engine.common.systemd_journal import JournalEntry, SystemEvent
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S, JOURNAL_DELAY_S
+from multicast_harness._internal.plan.types.fencing import ResetCause
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from ..fencing.node_resets import NodeResets
+from ..network.devices import Devices
+from ..persistent.node_power import NodePower
+from ..recording.clock import Clock
+from ..workloads.probes import Probes
+from ..workloads.traffic import Traffic
+from .booted_corosync import CorosyncJournal
+from .booted_streams import BootedStreams
+from .booted_system import BootedSystem
+from .system_files import POWER_OFF_UNIT, system_files
+
+_FIRMWARE_S = 1.0
+"""The time for which a node that reboots itself is off."""
+_NETWORK_LIMIT_S = 10.0
+"""The time allowed for addresses and carriers after the first boot. Their absence is not an error."""
+
+
+class BootedNodes:
+    """The nodes of a lab that run systemd. ``close`` is safe to call in any state."""
+
+    def __init__(  # noqa: PLR0913, PLR0917  the parts of a lab
+        self,
+        plan: Plan,
+        power: NodePower,
+        resets: NodeResets,
+        devices: Devices,
+        traffic: Traffic,
+        tools: Probes,
+        loop: Loop,
+        clock: Clock,
+        emit: Emit,
+    ) -> None:
+        self._plan = plan
+        self._power = power
+        self._resets = resets
+        self._devices = devices
+        self._streams = BootedStreams(plan, traffic, devices.enter_host, loop)
+        self._tools = tools
+        self._loop = loop
+        self._clock = clock
+        self._emit = emit
+        self._systems: dict[str, BootedSystem] = {}
+        self._boots: Counter[str] = Counter()
+        self._clusters: dict[str, list[CorosyncJournal]] = {}
+
+    def start(self, options: Options) -> None:
+        """Boot all nodes with their files, and wait for their units and links. Raises HarnessError."""
+        for node in self._plan.booted_nodes:
+            self._declare(node, options)
+            self._boot(node)
+        for node in self._plan.booted_nodes:
+            self._power.wait_for_boot(node)
+        self._loop.wait_until(self._streams.are_ready, self._loop.now() + _NETWORK_LIMIT_S)
+        self._devices.wait_for_ports()
+
+    def follow(self, action: Action) -> None:
+        """Apply an action, after ``NodePower`` has applied it."""
+        node = action.target
+        system = self._systems.get(node)
+        if action.kind is ActionKind.BOOT and node in self._boots:
+            if system is not None:
+                if not system.power_unit:  # the step has cut the shutdown short
+                    system.report_unfinished_jobs()
+                self._forget(system)
+            self._boot(node)
+        elif system is not None and action.kind in {ActionKind.SHUTDOWN, ActionKind.CRASH}:
+            self._check_logs(system)
+            self._streams.forget(node)
+            if action.kind is ActionKind.SHUTDOWN:
+                system.power_off()
+            else:
+                self._forget(system)
+
+    def finish(self) -> None:
+        """Read the rest of the journals, and record the boots that have not finished."""
+        self._loop.run_until(self._loop.now() + JOURNAL_DELAY_S)
+        for node, system in self._systems.items():
+            self._check_logs(system)
+            if node in self._power.booting:
+                system.report_unfinished_jobs()
+
+    def close(self) -> None:
+        """Stop observing the nodes. Closing the sandboxes ends their processes."""
+        for system in tuple(self._systems.values()):
+            self._forget(system)
+
+    def _check_logs(self, system: BootedSystem) -> None:
+        system.check_journal()
+        for cluster in self._clusters[system.node]:
+            cluster.check_log()
+
+    def _declare(self, node: str, options: Options) -> None:
+        directory = self._plan.file.parent
+        if (settings := options.programs) is not None:
+            directory = settings.scenario_directory or settings.directory
+        shared = () if options.controller is None else (node_folder(options.folder, node),)
+        self._power.sandboxes.declare_system(node, system_files(self._plan, node, directory), shared)
+
+    def _boot(self, node: str) -> None:
+        self._boots[node] += 1
+        system = BootedSystem(node, self._boots[node], self._loop, self._clock, self._emit)
+        self._systems[node] = system
+        self._clusters[node] = [CorosyncJournal(*found) for found in self._tools.clusters_on(node)]
+        self._power.booting.setdefault(node, [])
+        system.start(
+            self._power.sandboxes,
+            self._devices.namespaces()[node],
+            on_entry=partial(self._follow_entry, system),
+            on_exit=partial(self._follow_exit, system),
+        )
+        self._loop.call_at(self._loop.now() + BOOT_LIMIT_S, partial(self._give_up, system))
+
+    def _is_booting(self, system: BootedSystem) -> bool:
+        return self._systems.get(system.node) is system and system.node in self._power.booting
+
+    def _follow_entry(self, system: BootedSystem, entry: JournalEntry) -> None:
+        for cluster in self._clusters[system.node]:
+            cluster.feed(entry, self._clock.scenario(entry.monotonic_s))
+        if entry.event is SystemEvent.BOOT_FINISHED and self._is_booting(system):
+            self._emit(BootFinished(at_s=self._clock.now(), host=system.node, boot=system.number))
+            self._use(system.node)
+
+    def _give_up(self, system: BootedSystem) -> None:
+        """Report a boot that hangs. After a later boot, the run continues with the node as it is."""
+        if not self._is_booting(system):
+            return
+        jobs = "; ".join(job.describe() for job in system.report_unfinished_jobs())
+        if system.number == 1:
+            raise LabError(f"the first boot did not finish within {BOOT_LIMIT_S:g} s: {jobs}")
+        self._use(system.node)
+
+    def _use(self, node: str) -> None:
+        self._streams.follow(node)
+        self._power.finish_boot(node)
+
+    def _follow_exit(self, system: BootedSystem) -> None:
+        node = system.node
+        system.read_journal()
+        self._forget(system)
+        if node in self._power.off:
+            return
+        if self._clock.zero_s is None:
+            raise LabError(f"systemd on {node} exited during the first boot; see journal-{node}.txt")
+        # The network stack has outlived systemd. The reset replaces it, so that unsaved settings are lost.
+        if system.power_unit == POWER_OFF_UNIT:
+            self._resets.reset(node, ResetCause.POWER_OFF, boots=False)
+        elif self._resets.is_enabled:
+            waiting = self._power.booting.get(node, [])
+            self._resets.reset(node, ResetCause.REBOOT, boots=False)
+            self._resets.power_on(node, after_s=_FIRMWARE_S)
+            self._power.booting[node] = waiting
+
+    def _forget(self, system: BootedSystem) -> None:
+        self._systems.pop(system.node).close()
+        self._streams.forget(system.node)

@@ -1,0 +1,66 @@
+"""Keep the streams of booted nodes on the interfaces to which the nodes assign their addresses."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from functools import partial
+
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Plan
+from ..linux.interfaces import ADDRESS_CHANGES, find_address
+from ..linux.netlink import NetlinkSocket, NotificationsLostError
+from ..workloads.traffic import Enter, Traffic
+
+
+class BootedStreams:
+    """Opens a node's sockets when an address first appears in a boot, as a service that waits for it does.
+
+    If the address moves later, the sockets stay on their interface, as they do after a ``linux`` step.
+    """
+
+    def __init__(self, plan: Plan, traffic: Traffic, enter: Enter, loop: Loop) -> None:
+        self._plan = plan
+        self._traffic = traffic
+        self._enter = enter
+        self._loop = loop
+        self._watchers: dict[str, NetlinkSocket] = {}
+        self._missing: dict[str, set[Address]] = {}
+        """The addresses that each node has not been able to use since it booted."""
+
+    def follow(self, node: str) -> None:
+        """Start following the addresses of a node that has booted."""
+        self._missing[node] = set()
+        for host in self._plan.interfaces_of(node):
+            self._missing[node].update(filter(None, (host.address, host.address6)))
+        with self._enter(node):
+            watcher = self._watchers[node] = NetlinkSocket()
+        watcher.subscribe(*ADDRESS_CHANGES)
+        self._loop.watch(watcher.fileno(), partial(self._read_notifications, node))
+        self._update(node)
+
+    def forget(self, node: str) -> None:
+        """Stop following a node, if it is being followed."""
+        if (watcher := self._watchers.pop(node, None)) is not None:
+            self._loop.unwatch(watcher.fileno())
+            watcher.close()
+
+    def are_ready(self) -> bool:
+        """Return whether all nodes can use all their addresses."""
+        return not any(self._missing.values())
+
+    def _read_notifications(self, node: str) -> None:
+        with suppress(NotificationsLostError):
+            self._watchers[node].receive()
+        self._update(node)
+
+    def _update(self, node: str) -> None:
+        with self._enter(node):
+            appeared = set(filter(_is_usable, self._missing[node]))
+        self._missing[node] -= appeared
+        self._traffic.follow_addresses(node, is_new=bool(appeared))
+
+
+def _is_usable(address: Address) -> bool:
+    index, is_starting = find_address(address)
+    return bool(index) and not is_starting

@@ -1,0 +1,94 @@
+"""The files that a lab adds to the image of a node that boots systemd."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import stat
+from collections.abc import Iterator
+from pathlib import Path
+
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.plan.types.booting import JOURNAL_DELAY_S
+from multicast_harness._internal.plan.types.model import Plan
+from ..persistent.image_root import NodeFile
+
+POWER_OFF_UNIT = "mcast-power@off.service"
+"""The unit whose start shows that a node will stay off. In a container, systemd just exits in every case."""
+REBOOT_UNIT = "mcast-power@reboot.service"
+_POWER_TEMPLATE = f"""[Unit]
+Description=Let the lab read the end of the journal
+DefaultDependencies=no
+After=shutdown.target
+Before=final.target
+[Service]
+Type=oneshot
+ExecStart=/bin/sleep {JOURNAL_DELAY_S}
+"""
+_MASKED_UNITS = (
+    "kmod-static-nodes.service", "systemd-modules-load.service", "modprobe@.service", "getty.target",
+    "systemd-binfmt.service", "systemd-timesyncd.service", "systemd-random-seed.service", "watchdog.service",
+    "systemd-pstore.service", "systemd-journald-audit.socket", "systemd-remount-fs.service", "fstrim.timer",
+    "e2scrub_all.timer", "e2scrub_reap.service", "apt-daily.timer", "apt-daily-upgrade.timer",
+    "dpkg-db-backup.timer", "dev-mqueue.mount", "systemd-tmpfiles-clean.timer",
+)  # fmt: skip
+"""The units that need hardware, privileges over the kernel or the internet."""
+_DESPITE_READ_ONLY_SYS = "[Unit]\nConditionPathIsReadWrite=\n"
+_DROP_INS = {
+    "journald.conf": "[Journal]\nStorage=volatile\nRuntimeMaxUse=16M\nRateLimitBurst=0\nMaxLevelStore=debug\n"
+    "ReadKMsg=no\nAudit=\n",
+    "system.conf": "[Manager]\nLogLevel=info\nLogTarget=journal\nRuntimeWatchdogSec=off\n"
+    "RebootWatchdogSec=off\n",
+    "system/systemd-sysctl.service": "[Service]\nLoadCredential=\nExecStart=\n"
+    "ExecStart=/lib/systemd/systemd-sysctl --prefix=/net\n",
+    "system/systemd-udevd.service": _DESPITE_READ_ONLY_SYS,
+    "system/systemd-udevd-kernel.socket": _DESPITE_READ_ONLY_SYS,
+    "system/systemd-udevd-control.socket": _DESPITE_READ_ONLY_SYS,
+    "system/systemd-udev-trigger.service": f"{_DESPITE_READ_ONLY_SYS}[Service]\nExecStart=\n"
+    "ExecStart=udevadm trigger --action=add --subsystem-match=net\n",
+    "system/reboot.target": f"[Unit]\nWants={REBOOT_UNIT}\n",
+    "system/poweroff.target": f"[Unit]\nWants={POWER_OFF_UNIT}\n",
+    "system/halt.target": f"[Unit]\nWants={POWER_OFF_UNIT}\n",
+}
+
+
+def system_files(plan: Plan, node: str, directory: Path) -> tuple[NodeFile, ...]:
+    """Return the files that a node gets before its first boot, in order.
+
+    ``directory`` contains the scenario file. Raises LabError.
+    """
+    # udev derives the MAC addresses of bridges and bonds from this ID.
+    machine_id = hashlib.sha256(f"{plan.seed} {node}".encode()).hexdigest()[:32]
+    try:
+        user_files = tuple(_user_files(plan, node, directory))
+    except OSError as error:
+        raise LabError(f"cannot copy {error.filename} to {node}: {error.strerror}") from error
+    return (_text_file("/etc/machine-id", f"{machine_id}\n"), *user_files, *_lab_files())
+
+
+def _user_files(plan: Plan, node: str, directory: Path) -> Iterator[NodeFile]:
+    init = plan.host(node).init
+    assert init is not None
+    for path, source in init.sources(directory).items():
+        mode = source.lstat().st_mode
+        if stat.S_ISLNK(mode):
+            yield NodeFile(path, mode, os.fsencode(source.readlink()))
+        elif stat.S_ISREG(mode):
+            yield NodeFile(path, mode, source.read_bytes())
+        elif stat.S_ISDIR(mode):
+            yield NodeFile(path, mode)
+        else:
+            raise LabError(f"cannot copy {source} to {node}: it is not a file, a link or a folder")
+
+
+def _lab_files() -> Iterator[NodeFile]:
+    masked = (*(f"system/{unit}" for unit in _MASKED_UNITS), "system-generators/systemd-fstab-generator")
+    for name in masked:
+        yield NodeFile(f"/etc/systemd/{name}", stat.S_IFLNK, b"/dev/null")
+    for name, text in _DROP_INS.items():
+        yield _text_file(f"/etc/systemd/{name}.d/zz-mcast.conf", text)
+    yield _text_file("/etc/systemd/system/mcast-power@.service", _POWER_TEMPLATE)
+
+
+def _text_file(path: str, text: str) -> NodeFile:
+    return NodeFile(path, stat.S_IFREG | 0o644, text.encode())
