@@ -61,7 +61,7 @@ def test_result_that_is_not_a_pass_replaces_passing_reports(arguments, exit_code
     assert "passed" not in cases.values()
     markdown = Path("report.md").read_text()
     assert markdown.splitlines()[1].endswith(status)
-    assert "passed" not in markdown.lower()
+    assert "passed" not in markdown.partition("<details>")[0].lower()
 
 
 def test_strict_pass_requires_that_every_assumption_is_accepted():

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from itertools import groupby
 from typing import TYPE_CHECKING, NamedTuple
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
@@ -312,17 +313,12 @@ class FixAction:
         return f"on {listed(self.devices, most=_MAX_DEVICES)}{', one at a time' if self.is_in_turn else ''}"
 
     @property
-    def script(self) -> list[str]:
-        """The lines without the notes. Any line that is not a command is a comment."""
-        prefixes = {
-            LineKind.RUN: "",
-            LineKind.EDIT: "# edit ",
-            LineKind.CHANGE: "#   ",
-            LineKind.WAIT: "# wait ",
-            LineKind.CHECK: "",
-            LineKind.SAVE: "# when the fix has worked: ",
-        }
-        return [f"{prefixes[line.kind]}{line.text}" for line in self.lines if line.kind in prefixes]
+    def blocks(self) -> list[tuple[LineKind, list[str]]]:
+        """The runs of lines of the same kind. Each run of commands can be pasted as a whole."""
+        blocks = []
+        for kind, lines in groupby(self.lines, key=lambda line: line.kind):
+            blocks.append((kind, [line.text for line in lines]))
+        return blocks
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -229,8 +229,7 @@ def _fix(report: CaseReport, wants_all: bool) -> Iterator[str]:
 
 def _action_lines(action: FixAction, wants_all: bool) -> Iterator[str]:
     """Yield the lines of an action, with a label before each run of lines of the same kind."""
-    for kind, group in groupby(action.lines, key=lambda line: line.kind):
-        texts = [line.text for line in group]
+    for kind, texts in action.blocks:
         label = f"    {'' if kind is LineKind.CHANGE else kind:<8}"
         if kind is LineKind.NOTE:
             yield from wrap(label, " ".join(texts))

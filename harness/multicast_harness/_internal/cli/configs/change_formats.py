@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
+from itertools import groupby
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import Assumption, summarize
@@ -20,6 +21,7 @@ from multicast_harness._internal.output import Kind
 from multicast_harness._internal.reporting.html.target import PAGE
 from multicast_harness._internal.reporting.html.templating import render_template
 from multicast_harness._internal.reporting.results import Result
+from multicast_harness._internal.terminal import MAX_PROSE_WIDTH
 from multicast_harness._internal.testing.sharding.junit import KIND, junit
 from multicast_harness._internal.testing.sharding.record import RunResult
 
@@ -41,9 +43,22 @@ def format_markdown(report: ChangeReport) -> str:
 
 
 def format_rehearsal_markdown(rehearsal: Rehearsal) -> str:
-    """Format the verdict, the steps and the assumptions of a rehearsal as Markdown."""
-    body = _code(rehearsal.summary_lines(show_all=True))
+    """Format the verdict, the steps, the assumptions and the commands of a rehearsal as Markdown."""
+    body = list(_code(rehearsal.summary_lines(show_all=True)))
+    if commands := list(_runbook_blocks(rehearsal)):
+        # As one item, the commands are either complete or omitted from a truncated report.
+        body.append("\n".join(("", "<details><summary>Commands</summary>", *commands, "", "</details>")))
     return _markdown("rehearse", f"Rollout rehearsal: {rehearsal.status}", body)
+
+
+def _runbook_blocks(rehearsal: Rehearsal) -> Iterator[str]:
+    """Yield the text of a runbook, with each block of commands in a separate code block."""
+    from multicast_harness._internal.rollouts.rehearsal.runbook_text import PastedLine  # noqa: PLC0415
+
+    lines = rehearsal.procedure_lines(width=MAX_PROSE_WIDTH)
+    for is_pasted, block in groupby(lines, key=lambda line: isinstance(line, PastedLine)):
+        # Without a comment between them, two code blocks would merge.
+        yield from ("", "<!-- commands -->" if is_pasted else "<!-- text -->", *_code(block))
 
 
 def _markdown(command: str, title: str, body: Iterable[str]) -> str:

@@ -15,6 +15,7 @@ from .writer import (
     confirmation,
     made_tentative,
     settings_differ,
+    tentative_closing,
     write_change,
 )
 
@@ -33,6 +34,7 @@ __all__ = [
     "parse_text",
     "settings_differ",
     "supports",
+    "tentative_closing",
     "verify_commands",
     "write_change",
 ]

@@ -41,7 +41,7 @@ class JunosDialect(Dialect[JunosEditor]):
 
     opening = ("configure exclusive",)
     closing = ("commit and-quit",)
-    tentative_closing = "commit confirmed 15 and-quit"
+    tentative_closing = "commit confirmed {minutes} and-quit"
     confirmation = (*opening, *closing)
 
     def open(self, lines: Sequence[Line], other: Sequence[Line] = ()) -> JunosEditor:

@@ -116,7 +116,7 @@ class Dialect(ABC, Generic[_E]):
     closing: tuple[str, ...] = ()
     """The commands that make the changes take effect, and leave configuration mode."""
     tentative_closing = ""
-    """A replacement for the last closing command, whose changes are reverted unless they are confirmed."""
+    """A replacement for the last closing command, whose changes must be confirmed within ``{minutes}``."""
     confirmation: tuple[str, ...] = ()
 
     def __init__(self, platform: str, data_name: str) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
@@ -9,6 +10,8 @@ from functools import lru_cache
 from .model import ALL_LINKS, Draft, Edit, Script, Stage, UnwritableError, Version
 from .verification import replay, sections_of
 from .versions import CACHE_SIZE, State, dialect_of, supports, version_of
+
+_MIN_TENTATIVE_MINUTES = 15
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -51,9 +54,15 @@ def alternative_scripts(old: State, new: State) -> Iterator[Script]:
             yield script
 
 
+def tentative_closing(state: State, duration_s: float = 0) -> str:
+    """Return the command that applies changes for at least ``duration_s``. Most platforms have none."""
+    minutes = max(_MIN_TENTATIVE_MINUTES, math.ceil(duration_s / 60))
+    return dialect_of(state).tentative_closing.format(minutes=minutes)
+
+
 def made_tentative(script: Script, state: State) -> Script:
     """Return a script whose changes the switch reverts unless they are confirmed, if the platform can."""
-    command = dialect_of(state).tentative_closing
+    command = tentative_closing(state)
     if not command or not script.stages:
         return script
     if script.closing:

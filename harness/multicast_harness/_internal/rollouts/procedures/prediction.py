@@ -11,7 +11,7 @@ from multicast_harness._internal.ingest.edited_archives import apply_edits
 from multicast_harness._internal.ingest.load import Site
 from .instructions.model import CommandBlock, Instructions
 from .instructions.steps import step_instructions
-from .instructions.switches import confirmations, save_commands
+from .instructions.switches import confirmations, save_commands, with_time_to_confirm
 from .ordering.candidates import alternatives, best_order
 from .ordering.steps import with_undo_versions
 from .ordering.syntax import StepParser
@@ -49,6 +49,8 @@ def predict_instructions(old: Site, new: Site, on_progress: Callable[[str], None
     steps = [step_instructions(transition, procedure=transitions) for transition in transitions]
     # A further commit on a switch confirms the previous one, so each switch needs only one confirmation.
     confirming: dict[CommandBlock, None] = {}
-    for transition in transitions:
+    for index, transition in enumerate(transitions):
+        remaining_s = sum(step.duration_s for step in steps[index:])
+        steps[index] = with_time_to_confirm(steps[index], transition, remaining_s)
         confirming.update(dict.fromkeys(confirmations(transition)))
     return PredictedInstructions(steps, (*confirming, *save_commands(transitions)))

@@ -361,12 +361,17 @@ class Rehearsal:
         remains, the commands appear only with ``show_all``.
         """
         yield from wrap_lines(self._finding_lines(show_all=show_all), width)
-        if self.safe_runbook is not None:
-            if show_all or all(isinstance(doubt, MissingLab) for doubt in self.open_doubts):
-                yield from runbook_text.procedure_lines(self.safe_runbook, width)
-            else:
-                yield from wrap_lines(("", _COMMANDS_OMITTED), width)
+        yield from self.procedure_lines(show_all=show_all, width=width)
         yield from wrap_lines(("", *self._next_step_lines(show_all=show_all), self.verdict), width)
+
+    def procedure_lines(self, *, show_all: bool = False, width: int | None = None) -> Iterator[str]:
+        """Yield the part of the text report that has the commands."""
+        if self.safe_runbook is None:
+            return
+        if show_all or all(isinstance(doubt, MissingLab) for doubt in self.open_doubts):
+            yield from runbook_text.procedure_lines(self.safe_runbook, width)
+        else:
+            yield from wrap_lines(("", _COMMANDS_OMITTED), width)
 
     def summary_lines(self, *, show_all: bool) -> Iterator[str]:
         """Yield the text report without the commands of the steps."""

@@ -15,7 +15,7 @@ from ..procedures.instructions.model import CommandBlock, Instructions
 from ..procedures.instructions.requirements import READ_BACK
 from ..procedures.instructions.shell import Preamble
 from ..procedures.instructions.steps import step_instructions, with_recovery
-from ..procedures.instructions.switches import save_commands
+from ..procedures.instructions.switches import save_commands, with_time_to_confirm
 from ..procedures.ordering.steps import StepTransition
 from .checks.results import failing_checks
 from .known_limits import absence_assumptions, step_limits
@@ -49,7 +49,8 @@ class RunbookStep:
             return Instructions()
         transition, unstable = self.result.slot.transition, self.result.unstable
         instructions = step_instructions(transition, self.result.working, self.procedure, unstable)
-        return with_recovery(instructions, transition, unstable)
+        instructions = with_recovery(instructions, transition, unstable)
+        return with_time_to_confirm(instructions, transition, self.wait_s + instructions.duration_s)
 
     @property
     def commands(self) -> list[CommandBlock]:
@@ -350,7 +351,7 @@ class Runbook:
 def _block_data(block: CommandBlock) -> dict[str, object]:
     """Return a block as a JSON object, which has only the self-contained form of the commands."""
     data = asdict(block)
-    del data["functions"], data["body"], data["requirements"]
+    del data["functions"], data["body"], data["requirements"], data["wait_s"]
     return data
 
 

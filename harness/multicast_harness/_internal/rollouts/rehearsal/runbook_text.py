@@ -24,6 +24,10 @@ PREAMBLE_NOTE = (
 _NO_PREAMBLE = Preamble()
 
 
+class PastedLine(str):
+    """A line of the text that the operator pastes, as opposed to a heading or a note."""
+
+
 def overview_lines(runbook: Runbook) -> Iterator[str]:
     """Yield the list of steps. A procedure without commands gets its timeline instead."""
     if not runbook.has_commands:
@@ -91,7 +95,7 @@ def procedure_lines(runbook: Runbook, width: int | None) -> Iterator[str]:
         yield f"== {PREAMBLE_TITLE} for {join_names(functions.devices)} =="
         yield from wrap_lines([PREAMBLE_NOTE], width)
         yield ""
-        yield from functions.lines
+        yield from map(PastedLine, functions.lines)
 
 
 def step_lines(
@@ -102,7 +106,9 @@ def step_lines(
     yield from wrap_lines(_effect_lines(step), width)
     yield from _block_lines(step.commands, "On", width, preamble)
     checks, commits = split_checks(step)
-    yield from _block_lines(checks, f"After {step.wait_s} s, check on", width, preamble)
+    if checks:
+        yield from ("", f"Wait {step.wait_s} s before the first check.")
+    yield from _block_lines(checks, "Check on", width, preamble)
     yield from _block_lines(commits, "Confirm the change on", width, preamble)
 
 
@@ -154,7 +160,7 @@ def _block_lines(
             continue
         if block.notes:
             yield ""
-        yield from preamble.shorten(block)
+        yield from map(PastedLine, preamble.shorten(block))
         if block.expected or block.unexpected:
             yield ""
             yield from expectation_lines(block)

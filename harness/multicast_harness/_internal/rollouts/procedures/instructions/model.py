@@ -7,6 +7,9 @@ from enum import StrEnum
 
 from .requirements import Requirement
 
+_ENTRY_S = 30
+"""The time for an operator to enter a block on one device, including pauses of a few seconds."""
+
 
 class CommandKind(StrEnum):
     """The way in which an operator uses a block of lines."""
@@ -93,6 +96,8 @@ class CommandBlock:
     body: tuple[str, ...] = ()
     requirements: tuple[Requirement, ...] = ()
     """The facts that the lines of a check demand."""
+    wait_s: int = 0
+    """The time after which the lines stop waiting for the network or the cluster."""
 
     def requiring(self, *requirements: Requirement) -> CommandBlock:
         """Return the block as a check that demands some further facts."""
@@ -116,6 +121,11 @@ class Instructions:
         for block in self.checks:
             if block.lines and not block.requirements:
                 raise ValueError("a check has no requirement, so a rehearsal could not evaluate it")
+
+    @property
+    def duration_s(self) -> int:
+        """The time for entering the commands and the checks, if each block waits for as long as it may."""
+        return sum(block.wait_s + _ENTRY_S * len(block.devices) for block in (*self.commands, *self.checks))
 
     def then(self, later: Instructions) -> Instructions:
         """Return these instructions followed by others, which are undone first."""

@@ -90,14 +90,16 @@ def _delivery_checks(transition: StepTransition, nodes: list[str]) -> list[Comma
 
     Corosync delivers messages in order, so a node that has missed one cannot deliver its own next message.
     """
-    attempts = recovery_limit_s(transition) // (_ATTEMPT_S + 1)
-    delivers = NeedRequirement(name=QUORUM)
-    first_round = await_block(nodes, ["ring_delivers"], attempts).requiring(delivers)
-    repetition = await_block(nodes[:1], ["ring_delivers"], WAIT_S // (_ATTEMPT_S + 1)).requiring(delivers)
     return [
-        replace(first_round, lines=(*define(_RING_DELIVERS), *first_round.lines), notes=(_DELIVERY_NOTE,)),
-        replace(repetition, lines=(*define(_RING_DELIVERS), *repetition.lines), notes=(_REPEAT_NOTE,)),
+        _delivery_block(nodes, recovery_limit_s(transition), _DELIVERY_NOTE),
+        _delivery_block(nodes[:1], WAIT_S, _REPEAT_NOTE),
     ]
+
+
+def _delivery_block(nodes: list[str], limit_s: int, note: str) -> CommandBlock:
+    attempts = limit_s // (_ATTEMPT_S + 1)
+    block = await_block(nodes, ["ring_delivers"], attempts).requiring(NeedRequirement(name=QUORUM))
+    return replace(block, lines=(*define(_RING_DELIVERS), *block.lines), notes=(note,), wait_s=limit_s)
 
 
 def _querier_checks(transition: StepTransition, nodes: list[str]) -> list[CommandBlock]:
@@ -133,5 +135,5 @@ def _query_block(node: str, old: ReceivedQueries | None, new: ReceivedQueries) -
     lines = (*define(_AWAIT_QUERY), call)
     query = QueryRequirement(interface=new.interface, limit_s=limit_s, replaced=tuple(replaced))
     return CommandBlock(
-        devices=(node,), lines=lines, notes=(note,), outline=ONLY_WAITS, requirements=(query,)
+        devices=(node,), lines=lines, notes=(note,), outline=ONLY_WAITS, requirements=(query,), wait_s=limit_s
     )

@@ -6,6 +6,7 @@ evaluator for each kind. ``summary`` is the check in one line, without its waits
 
 from __future__ import annotations
 
+import shlex
 from dataclasses import dataclass
 
 from multicast_harness._internal.changes.needs.switching import PortKey
@@ -60,7 +61,9 @@ class QueryRequirement:
     @property
     def summary(self) -> str:
         """The command and its expected result."""
-        return f"mcast listen {self.interface} --for {self.limit_s}s  # must show a query"
+        queries = " and not src ".join(("igmp and dst 224.0.0.1", *self.replaced))
+        command = ("timeout", str(self.limit_s), "tcpdump", "-c", "1", "-pni", self.interface, queries)
+        return f"{shlex.join(command)}  # must show a query"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -207,7 +207,8 @@ def _joined_checks(blocks: Sequence[CommandBlock]) -> list[CommandBlock]:
             last = joined[-1]
             lines = (*last.lines, *block.lines)
             notes, requirements = (*last.notes, *block.notes), (*last.requirements, *block.requirements)
-            joined[-1] = replace(last, lines=lines, notes=notes, requirements=requirements)
+            wait_s = last.wait_s + block.wait_s
+            joined[-1] = replace(last, lines=lines, notes=notes, requirements=requirements, wait_s=wait_s)
         else:
             joined.append(block)
     return joined

@@ -15,6 +15,7 @@ from multicast_harness._internal.emit.differences import (
     list_checks,
     made_tentative,
     supports,
+    tentative_closing,
     write_change,
 )
 from multicast_harness._internal.emit.model import Effect, Scope
@@ -78,6 +79,22 @@ def confirmations(transition: StepTransition) -> list[CommandBlock]:
                 )
             )
     return blocks
+
+
+def with_time_to_confirm(
+    instructions: Instructions, transition: StepTransition, duration_s: int
+) -> Instructions:
+    """Make the switches keep the tentative changes of a step for at least ``duration_s``."""
+    tentative = {block.devices for block in confirmations(transition)}
+    commands = []
+    for block in instructions.commands:
+        lines = block.lines
+        if block.devices[:1] in tentative:
+            switch = transition.after.switches[block.devices[0]]
+            if lines[-1] == tentative_closing(switch):
+                lines = (*lines[:-1], tentative_closing(switch, duration_s))
+        commands.append(replace(block, lines=lines))
+    return replace(instructions, commands=tuple(commands))
 
 
 def save_commands(transitions: Sequence[StepTransition]) -> tuple[CommandBlock, ...]:

@@ -111,7 +111,7 @@ def _ceph(state: SiteState, change: FileChange) -> Instructions:
     # The monitors need a few seconds to notice the restart.
     lines = ("systemctl restart ceph.target", "sleep 10", *await_lines([_IS_CEPH_UP], LONG_WAIT_S))
     note = "Complete this on one node before you begin on the next."
-    restart = CommandBlock(devices=tuple(nodes), lines=lines, notes=(note,))
+    restart = CommandBlock(devices=tuple(nodes), lines=lines, notes=(note,), wait_s=LONG_WAIT_S * len(nodes))
     return Instructions(
         commands=(*installation.commands, restart),
         checks=(*installation.checks, await_block(nodes[:1], [_IS_CEPH_UP]).requiring(*_CEPH_NEEDS)),

@@ -52,7 +52,8 @@ def await_lines(conditions: Sequence[str], limit_s: int = WAIT_S) -> tuple[str, 
 
 def await_block(nodes: Sequence[str], conditions: Sequence[str], limit_s: int = WAIT_S) -> CommandBlock:
     """Return a block that waits for some conditions."""
-    return CommandBlock(devices=tuple(nodes), lines=await_lines(conditions, limit_s), outline=ONLY_WAITS)
+    lines = await_lines(conditions, limit_s)
+    return CommandBlock(devices=tuple(nodes), lines=lines, outline=ONLY_WAITS, wait_s=limit_s)
 
 
 def recovery_limit_s(transition: StepTransition) -> int:

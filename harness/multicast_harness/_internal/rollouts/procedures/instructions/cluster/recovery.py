@@ -34,13 +34,13 @@ def recovery_blocks(transition: StepTransition, unstable: frozenset[str]) -> lis
     blocks = []
     for node in repaired:
         restart = _only_if(f"! {wait} 2>/dev/null || ! {_IS_RUNNING}", restart_block(after, node, before))
-        blocks.append(CommandBlock((node,), (*definition, *restart), notes=(note,)))
+        blocks.append(CommandBlock((node,), (*definition, *restart), notes=(note,), wait_s=limit_s))
     if not any(after.running[node].transport.needs_multicast for node in repaired):
         return blocks
     for node in _restartable_nodes(after):
         (start,) = start_blocks(after, [node], earlier=before)
         lines = (f"sleep {_MERGE_S}", *_only_if(f"! {_IS_RUNNING}", start))
-        blocks.append(CommandBlock((node,), lines, notes=(_ABORT_NOTE,)))
+        blocks.append(CommandBlock((node,), lines, notes=(_ABORT_NOTE,), wait_s=_MERGE_S))
     return blocks
 
 

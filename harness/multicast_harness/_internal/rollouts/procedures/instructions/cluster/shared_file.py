@@ -26,7 +26,7 @@ from ..files import FileChange, quote
 from ..model import ONLY_WAITS, CommandBlock, Instructions, Outline
 from ..requirements import READ_BACK
 from . import guests, local_files, services
-from .checks import await_block, await_lines, health_blocks
+from .checks import WAIT_S, await_block, await_lines, health_blocks
 from .keys import login_address
 
 _MOUNT_POINT = "/etc/pve/"
@@ -60,7 +60,8 @@ def _with_write_wait(block: CommandBlock, paths: Sequence[str]) -> CommandBlock:
     if not is_writer:
         return block
     outline = block.outline or Outline(after=block.lines)
-    return replace(block, lines=(*await_lines([_IS_WRITABLE]), *block.lines), outline=outline)
+    lines = (*await_lines([_IS_WRITABLE]), *block.lines)
+    return replace(block, lines=lines, outline=outline, wait_s=block.wait_s + WAIT_S)
 
 
 def _shared_path(config: ClusterConfig) -> str:
