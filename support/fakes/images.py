@@ -8,12 +8,25 @@ import io
 import json
 import tarfile
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path, PurePath
 
 from multicast_harness._internal.engine.images.limits import host_architecture
 
-Layer = Mapping[str, bytes | PurePath]
-"""The content of each executable file, or the target of each symbolic link."""
+
+@dataclass(frozen=True, kw_only=True)
+class Entry:
+    """A file with its attributes, or a folder if it has no ``content``."""
+
+    content: bytes | None = None
+    uid: int = 0
+    gid: int = 0
+    mode: int = 0o755
+    capabilities: bytes = b""
+
+
+Layer = Mapping[str, bytes | PurePath | Entry]
+"""The content of each executable file, the target of each symbolic link, or another entry."""
 _MEDIA_TYPE = "application/vnd.oci.image"
 
 
@@ -33,9 +46,21 @@ def tar_of(files: Layer) -> bytes:
                 member.type, member.linkname = tarfile.SYMTYPE, str(content)
                 archive.addfile(member)
             else:
-                member.size = len(content)
-                archive.addfile(member, io.BytesIO(content))
+                _add_entry(archive, member, content if isinstance(content, Entry) else Entry(content=content))
     return buffer.getvalue()
+
+
+def _add_entry(archive: tarfile.TarFile, member: tarfile.TarInfo, entry: Entry) -> None:
+    member.uid, member.gid, member.mode = entry.uid, entry.gid, entry.mode
+    if entry.capabilities:
+        value = entry.capabilities.decode(errors="surrogateescape")
+        member.pax_headers = {"SCHILY.xattr.security.capability": value}
+    if entry.content is None:
+        member.type = tarfile.DIRTYPE
+        archive.addfile(member)
+    else:
+        member.size = len(entry.content)
+        archive.addfile(member, io.BytesIO(entry.content))
 
 
 def layout_files(

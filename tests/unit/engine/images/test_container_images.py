@@ -1,7 +1,9 @@
 """Images from archives and OCI layouts, with the real skopeo and umoci."""
 
 import gzip
+import json
 import os
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -50,6 +52,38 @@ def test_compressed_docker_archive_is_unpacked() -> None:
 def test_layout_with_zstd_layers_is_unpacked() -> None:
     convert("oci:zstd:app", "--dest-compress-format=zstd")
     assert_complete("folder:zstd")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("zstd"), reason="zstd is not installed; fix: apt-get install zstd")
+def test_zstd_archive_with_two_tags_is_unpacked() -> None:
+    convert("docker-archive:app.tar:app:1", "--additional-tag=app:latest")
+    subprocess.run(["zstd", "--quiet", "app.tar"], check=True)
+    assert_complete("archive:app.tar.zst")
+
+
+@pytest.mark.slow
+def test_oci_archive_with_two_tags_is_unpacked() -> None:
+    convert("oci:tagged:1")
+    convert("oci:tagged:latest")
+    assert_complete(f"archive:{shutil.make_archive('app', 'tar', 'tagged')}")
+
+
+@pytest.mark.slow
+def test_layout_with_two_images_is_rejected() -> None:
+    write_folder("both", layout_files(LAYERS))
+    convert("oci:both:other")
+    assert "2 images" in rejection("folder:both")
+
+
+@pytest.mark.slow
+def test_image_that_an_earlier_release_cached_is_prepared_again() -> None:
+    write_archive(Path("app.tar"), LAYERS, CONFIG)
+    record = prepare("archive:app.tar").root.with_name("image.json")
+    stored = json.loads(record.read_text())
+    del stored["entry_point"], stored["is_outdated"]
+    record.write_text(json.dumps(stored))
+    assert prepare("archive:app.tar").entry_point == ("/app",)
 
 
 @pytest.mark.slow

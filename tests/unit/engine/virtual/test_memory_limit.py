@@ -13,6 +13,7 @@ FIVE_STALLED_DAEMONS_MB = 1770
 class ConsoleOnlyKernel(GuestKernel):
     def __init__(self, console):
         self._console = console
+        self._memory_mb = MEMORY_MB
 
     def _signal(self, number):
         """Ignore the signal, because this kernel has no process."""
@@ -31,6 +32,6 @@ def test_error_names_the_memory_limit_only_after_an_oom_kill_in_the_same_job(tmp
     running = RunningJob(ConsoleOnlyKernel(console), job, lambda _: None, None, tmp_path / "log")
     console.write_text(OOM_KILL * (1 + new_kills))
     job.end(LabError("the lab was killed by signal 11"))
-    with pytest.raises(LabError, match="signal 11") as raised:
+    with pytest.raises(LabError) as raised:
         running.wait(lambda: None)
     assert ("memory" in str(raised.value)) is bool(new_kills)

@@ -33,7 +33,7 @@ class ImageProcess:
         entry = image.root.parent.stat()
         has_one_user = Path("/proc/self/uid_map").read_bytes().split()[2:] == [b"1"]
         return cls(
-            environment={"HOSTNAME": node, **dict(image.environment), "TERM": "dumb"},
+            environment={"HOSTNAME": node, "TERM": "dumb", **dict(image.environment)},
             directory=image.directory,
             uid=image.uid,
             gid=image.gid,

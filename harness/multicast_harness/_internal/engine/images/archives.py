@@ -11,12 +11,15 @@ from pathlib import Path
 from multicast_harness._internal.errors import ImageError
 from . import containers, limits
 from .prepared import PreparedImage
-from .workspace import Workspace
+from .workspace import Workspace, require_tools
+
+_ZSTD_MAGIC = b"\x28\xb5\x2f\xfd"
 
 
 def unpack_archive(path: Path, workspace: Workspace) -> PreparedImage:
     """Unpack the image in an archive, which may be compressed."""
     workspace.on_progress("reading the archive")
+    path = _decompress_zstd(path, workspace)
     try:
         with tarfile.open(path) as archive:
             limits.check_size(member.size for member in archive)
@@ -33,6 +36,19 @@ def unpack_archive(path: Path, workspace: Workspace) -> PreparedImage:
         "the archive has no manifest, so it is truncated or is not a container image; create it with "
         'docker save, or extract a root file system and specify it as a "folder"'
     )
+
+
+def _decompress_zstd(path: Path, workspace: Workspace) -> Path:
+    """Return an archive that ``tarfile`` can read. Other formats than zstd are returned unchanged."""
+    with path.open("rb") as file:
+        if file.read(len(_ZSTD_MAGIC)) != _ZSTD_MAGIC:
+            return path
+    require_tools("zstd")
+    uncompressed = workspace.folder / "zstd/image.tar"
+    uncompressed.parent.mkdir()
+    command = ("zstd", "--decompress", "--quiet", "-o", str(uncompressed), str(path))
+    workspace.run("decompressing the archive", command, output=uncompressed.parent)
+    return uncompressed
 
 
 def _decompress(path: Path, archive: tarfile.TarFile, workspace: Workspace) -> Path:

@@ -9,13 +9,10 @@ from __future__ import annotations
 import json
 import os
 import stat
-import tarfile
-from collections.abc import Iterable, Mapping
-from functools import cache
-from pathlib import Path, PurePosixPath
+from collections.abc import Mapping
+from pathlib import Path
 from typing import NamedTuple
 
-from multicast_harness._internal.errors import ImageError
 from . import trees
 
 CAPABILITIES = "security.capability"
@@ -44,36 +41,6 @@ def read_tree(root: Path) -> dict[str, FileAttributes]:
         uid, gid = trees.owner_in_lab(status)
         found[name] = FileAttributes(uid, gid, stat.S_IMODE(status.st_mode), capabilities.hex())
     return found
-
-
-def read_layers(layers: Iterable[Path], root: Path) -> dict[str, FileAttributes]:
-    """Return the attributes in the tar archives that have been extracted, in order, into ``root``."""
-
-    @cache
-    def resolve_folder(folder: PurePosixPath) -> Path:
-        resolved = trees.resolve(root, folder)
-        return Path(folder) if resolved is None else resolved.relative_to(root)
-
-    def resolve(name: str) -> str:
-        path = PurePosixPath(name)
-        return str(resolve_folder(path.parent) / path.name)
-
-    found: dict[str, FileAttributes] = {}
-    for layer in layers:
-        for member in _list_members(layer):
-            text = member.pax_headers.get(f"SCHILY.xattr.{CAPABILITIES}", "")
-            capabilities = text.encode(errors="surrogateescape")
-            own = FileAttributes(member.uid, member.gid, stat.S_IMODE(member.mode), capabilities.hex())
-            found[resolve(member.name)] = found.get(resolve(member.linkname), own) if member.islnk() else own
-    return found
-
-
-def _list_members(layer: Path) -> list[tarfile.TarInfo]:
-    try:
-        with tarfile.open(layer) as archive:
-            return archive.getmembers()
-    except tarfile.TarError as error:
-        raise ImageError(f"cannot read the owners of its files: {error}") from error
 
 
 def record(root: Path, intended: Mapping[str, FileAttributes]) -> bytes:

@@ -2,6 +2,7 @@
 
     images/sha256/HEX/rootfs/          the root file system of the image with this digest
     images/sha256/HEX/image.json       its size and default process
+    images/sha256/HEX/attributes.json  the owners and capabilities that a guest kernel restores
     images/sources/KEY/source.json     the digest that a source had when it was last prepared
     images/sources/KEY/work/           the workspace, while the source is being prepared
 
@@ -121,7 +122,8 @@ def store(workspace: Workspace, image: PreparedImage, size_bytes: int, record: S
     write_atomically(workspace.bundle / _IMAGE_FILE, json.dumps(data))
     place = _image_folder(image.digest)
     place.parent.mkdir(exist_ok=True)
-    if place.exists() and _read_image(place) is None:
+    existing = _read_image(place)
+    if place.exists() and (existing is None or existing[0].is_outdated):
         remove(image.digest)
     try:
         workspace.bundle.rename(place)
@@ -130,7 +132,7 @@ def store(workspace: Workspace, image: PreparedImage, size_bytes: int, record: S
             raise
     write_atomically(_source_folder(record.source) / _SOURCE_FILE, json.dumps(asdict(record)))
     stored = hold(image.digest)
-    if stored is None:
+    if stored is None or stored.is_outdated:
         raise ImageError("another process has locked its folder in the cache; try again")
     return stored
 
@@ -220,6 +222,7 @@ def _read_image(place: Path) -> tuple[PreparedImage, int] | None:
             root=place / "rootfs",
             digest=data["digest"],
             command=tuple(data["command"]),
+            entry_point=tuple(data.get("entry_point", ())),
             environment=tuple((name, value) for name, value in data["environment"]),
             directory=data["directory"],
             uid=data["uid"],
@@ -228,6 +231,7 @@ def _read_image(place: Path) -> tuple[PreparedImage, int] | None:
             stop_signal=data.get("stop_signal", signal.SIGTERM.value),
             volumes=tuple(data.get("volumes", ())),
             has_health_check=data.get("has_health_check", False),
+            is_outdated=data.get("is_outdated", True),
         )
         return image, data["size_bytes"]
     except (OSError, ValueError, TypeError, KeyError):

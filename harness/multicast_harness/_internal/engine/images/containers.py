@@ -14,12 +14,14 @@ from pathlib import Path
 from typing import Any
 
 from multicast_harness._internal.errors import HostError, ImageError
-from . import limits
+from . import attributes, limits
+from .layers import read_layers
 from .prepared import PreparedImage
 from .runtime_config import CONFIG_FILE, describe_bundle, with_image_settings
 from .workspace import Workspace, require_tools
 
 LAYOUT_FILE = "oci-layout"
+_INDEX_FILE = "index.json"
 _MIN_UMOCI = (0, 4, 7)
 """In older versions, a layer can write outside the image (CVE-2021-29136)."""
 _REGISTRY_TIMEOUT = "--command-timeout=60s"
@@ -44,8 +46,26 @@ def unpack_local(transport: str, path: Path, workspace: Workspace) -> PreparedIm
     """Unpack the image in a file or folder. ``transport`` is skopeo's name for its format."""
     _check_tools(workspace)
     # The tools would interpret a colon in a path as the start of a tag, so they get only relative names.
-    (workspace.folder / "source").symlink_to(path)
+    if transport == "oci":
+        _link_layout(path, workspace.folder / "source")
+    else:
+        (workspace.folder / "source").symlink_to(path)
     return _unpack(f"{transport}:source", "verifying", workspace)
+
+
+def _link_layout(layout: Path, view: Path) -> None:
+    """Create a view of an OCI layout that lists its image once. skopeo counts each tag as an image."""
+    index = _parse_object((layout / _INDEX_FILE).read_bytes())
+    try:
+        manifests = {manifest["digest"]: manifest for manifest in index["manifests"]}
+    except (KeyError, TypeError) as error:
+        raise ImageError(f"its {_INDEX_FILE} is malformed; save the image again") from error
+    if len(manifests) != 1:
+        raise ImageError(f"it contains {len(manifests)} images; save exactly one image")
+    view.mkdir()
+    for name in (LAYOUT_FILE, "blobs"):
+        (view / name).symlink_to(layout / name)
+    (view / _INDEX_FILE).write_text(json.dumps(index | {"manifests": list(manifests.values())}))
 
 
 def _unpack(name: str, activity: str, workspace: Workspace) -> PreparedImage:
@@ -63,11 +83,22 @@ def _unpack(name: str, activity: str, workspace: Workspace) -> PreparedImage:
     if os.geteuid() != 0:
         unpack.append("--rootless")
     workspace.run("unpacking", (*unpack, workspace.bundle.name), output=workspace.root)
+    if os.geteuid() == 0:
+        intended = attributes.read_tree(workspace.root)
+    else:
+        intended = read_layers(_list_layers(workspace), workspace.root)
+    attributes.record(workspace.root, intended)
 
     # The configuration lists the digests of the layers, so its digest identifies the whole image.
     runtime_config = (workspace.bundle / CONFIG_FILE).read_bytes()
     image = describe_bundle(runtime_config, workspace.root, _digest(raw_config))
     return with_image_settings(image, config.get("config") or {})
+
+
+def _list_layers(workspace: Workspace) -> list[Path]:
+    inspect = (*_skopeo(workspace), "inspect", "--raw", "oci:layout:image")
+    layers = _parse_object(workspace.run("reading the owners", inspect)).get("layers") or ()
+    return [workspace.folder.joinpath("layout/blobs", *layer["digest"].split(":")) for layer in layers]
 
 
 def _skopeo(workspace: Workspace) -> tuple[str, str]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from multicast_harness._internal.errors import ImageError
-from . import limits, trees
+from . import attributes, limits, trees
 from .prepared import PreparedImage
 from .runtime_config import CONFIG_FILE, describe_bundle
 from .workspace import Workspace
@@ -34,7 +36,11 @@ def copy_folder(folder: Path, workspace: Workspace) -> PreparedImage:
     command = ("cp", "-a", "--reflink=auto", "--", *content, str(workspace.root))
     workspace.run("copying", command, output=workspace.root)
     settings = b"{}" if config is None else config.read_bytes()
-    return describe_bundle(settings, workspace.root, trees.content_digest(workspace.root, settings))
+    image = describe_bundle(settings, workspace.root, digest="")
+    # The folder of an ordinary user cannot show which files belong to the image's user.
+    has_owners = image.uid == 0 or os.geteuid() == 0 or root.stat().st_uid != os.geteuid()
+    recorded = attributes.record(workspace.root, attributes.read_tree(root)) if has_owners else b""
+    return replace(image, digest=trees.content_digest(workspace.root, settings + recorded))
 
 
 def _locate(folder: Path) -> tuple[Path, Path | None]:

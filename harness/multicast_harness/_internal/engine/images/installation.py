@@ -9,6 +9,7 @@ from pathlib import Path
 
 from multicast_harness._internal.errors import HostError, ImageError
 from . import attributes
+from .layers import read_layers
 from .workspace import Workspace
 
 _ACTIVITY = "downloading and installing the packages"
@@ -51,7 +52,7 @@ def install(
         root.mkdir()
         extract = ("tar", "--anchored", "--exclude=./dev/*", "-C", str(root), "-xpf", archive.name)
         workspace.run("extracting the system", extract, output=root)
-        intended = attributes.read_layers([archive], root)
+        intended = read_layers([archive], root)
     _prepare_for_boot(root)
     return intended
 

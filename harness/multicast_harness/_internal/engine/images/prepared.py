@@ -19,6 +19,7 @@ class PreparedImage:
     """The identity of the content, as ``sha256:HEX``."""
     command: tuple[str, ...] = ()
     """The entry point followed by its default arguments, or nothing if the image has no command."""
+    entry_point: tuple[str, ...] = ()
     environment: tuple[tuple[str, str], ...] = (("PATH", DEFAULT_PATH),)
     directory: str = "/"
     uid: int = 0
@@ -29,3 +30,5 @@ class PreparedImage:
     """The signal that asks the image's command to exit."""
     volumes: tuple[str, ...] = ()
     has_health_check: bool = False
+    is_outdated: bool = False
+    """Whether release 0.10.0 cached the image, without its entry point and its file attributes."""

@@ -20,10 +20,7 @@ def describe_bundle(config: bytes, root: Path, digest: str) -> PreparedImage:
     try:
         process = json.loads(config).get("process", {})
         user = process.get("user", {})
-        environment = {"PATH": DEFAULT_PATH}
-        for variable in _strings(process.get("env", [])):
-            name, _, value = variable.partition("=")
-            environment[name] = value
+        environment = {"PATH": DEFAULT_PATH} | _parse_environment(process.get("env", []))
         return PreparedImage(
             root=root,
             digest=digest,
@@ -42,13 +39,26 @@ def with_image_settings(image: PreparedImage, settings: Mapping[str, Any]) -> Pr
     """Add the settings that an image's bundle lacks. Raises ImageError for an unknown signal."""
     has_command = settings.get("Entrypoint") or settings.get("Cmd")  # Otherwise, umoci substitutes a shell.
     health_test = (settings.get("Healthcheck") or {}).get("Test") or ["NONE"]
+    # umoci invents a terminal type, and replaces the image's HOME with the home directory of its user.
+    environment = {name: value for name, value in image.environment if name != "TERM"}
+    environment |= _parse_environment(settings.get("Env") or [])
     return replace(
         image,
         command=image.command if has_command else (),
+        entry_point=tuple(settings.get("Entrypoint") or ()),
+        environment=tuple(environment.items()),
         stop_signal=_signal_number(str(settings.get("StopSignal") or "SIGTERM")),
         volumes=tuple(settings.get("Volumes") or ()),
         has_health_check=health_test[0] != "NONE",
     )
+
+
+def _parse_environment(variables: object) -> dict[str, str]:
+    environment = {}
+    for variable in _strings(variables):
+        name, _, value = variable.partition("=")
+        environment[name] = value
+    return environment
 
 
 def _signal_number(text: str) -> int:

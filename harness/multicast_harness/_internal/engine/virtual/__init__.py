@@ -124,22 +124,17 @@ class VirtualBackend:
         return GuestConnection(self._found(), plan, options, emit)
 
     def _run(self, plan: Plan, options: Options, emit: Emit) -> None:
-        from multicast_harness._internal.plan.workloads.real_programs import installed_clusters  # noqa: PLC0415
         from multicast_harness._internal.site.ovs_commands import VSCTL  # noqa: PLC0415
         from ..netns.hosts.host_state import tool_users  # noqa: PLC0415
         from . import memory  # noqa: PLC0415
         from .guest_kernel import GuestKernel, run  # noqa: PLC0415
 
         kernel = self._found()
-        clusters = installed_clusters(plan)
-        memory_mb = memory.required_mb(
-            sum(len(cluster.hosts) for cluster in clusters),
-            uses_multicast=any(cluster.transport.needs_multicast for cluster in clusters),
-        )
+        memory_mb = memory.limit_mb(plan)
         # Programs get a dedicated kernel, because they could stall a shared kernel.
         # So do hosts with Open vSwitch, because a shared kernel lacks its datapath.
         has_ovs = VSCTL in tool_users(plan)
-        is_dedicated = plan.runs_user_software or memory_mb > memory.MEMORY_MB or has_ovs
+        is_dedicated = plan.runs_user_software or memory_mb != memory.MEMORY_MB or has_ovs
         if not is_dedicated and not _machines.get(kernel):
             self.prepare()
         if is_dedicated or not run(_machines[kernel], plan, options, emit):

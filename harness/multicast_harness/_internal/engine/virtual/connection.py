@@ -10,11 +10,12 @@ from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.model import Plan
 from ..common.base import Emit, Options
 from ..common.programs import Finish, Reply, Request
+from . import memory
 from .guest_kernel import GuestKernel
 from .mailbox import Mailbox
 
-_idle: dict[Path, list[GuestKernel]] = {}
-"""The guest kernels that earlier tests have left in a clean state, keyed by the kernel executable."""
+_idle: dict[tuple[Path, int], list[GuestKernel]] = {}
+"""The guest kernels that earlier tests have left in a clean state, keyed by executable and memory size."""
 os.register_at_fork(after_in_child=_idle.clear)  # a child process must start its own kernels
 
 
@@ -25,8 +26,9 @@ class GuestConnection:
     """
 
     def __init__(self, kernel: Path, plan: Plan, options: Options, emit: Emit) -> None:
-        self._idle = _idle.setdefault(kernel, [])
-        self._machine = self._idle.pop() if self._idle else GuestKernel(kernel)
+        memory_mb = memory.limit_mb(plan)
+        self._idle = _idle.setdefault((kernel, memory_mb), [])
+        self._machine = self._idle.pop() if self._idle else GuestKernel(kernel, memory_mb=memory_mb)
         self._is_waiting = False
         with ExitStack() as stack:
             stack.callback(self._release)

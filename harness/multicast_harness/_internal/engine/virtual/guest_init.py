@@ -28,6 +28,7 @@ from multicast_harness._internal.engine.virtual.devices import (
     mount_devices,
     mount_shared_memory,
 )
+from multicast_harness._internal.engine.virtual.guest_images import restore_attributes
 from multicast_harness._internal.engine.virtual.job import Job, internal_error
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.system_calls import (
@@ -156,6 +157,7 @@ def _run(job: Job) -> HarnessError | None:
                 mount_shared_memory()
             else:
                 mount_devices()
+        restore_attributes(options.images.values())
         options = replace(options, report_within_s=VIRTUAL_TIME_BUFFER_S)
         with Recorder(job.records, _FLUSH_EVERY_S) as recorder:
             if programs is not None:

@@ -11,6 +11,7 @@ from __future__ import annotations
 import atexit
 import fcntl
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -58,6 +59,7 @@ _IN_VIRTUAL_TIME = (
     "nf_conntrack.hashsize=512",
 )
 CONSOLE_LOG = "console.log"
+_OUT_OF_MEMORY = re.compile(r"Out of memory(?:: Killed process \d+ \((.*?)\)| and no killable processes)")
 _LAST_LINES = 20
 _DISK_FULL_HINT = "free some disk space, or set TMPDIR to another folder"
 
@@ -196,11 +198,20 @@ class GuestKernel:
         output = self._console.read_text(encoding="utf-8", errors="replace").partition("\nCPU: ")[0]
         return "\n".join(output.splitlines()[-_LAST_LINES:])
 
-    def count_oom_kills(self) -> int:
-        """Return the number of processes that the kernel has killed for lack of memory since it booted."""
+    def list_oom_victims(self) -> list[str]:
+        """Return the names of the processes that have ended for lack of memory since the kernel booted."""
         with suppress(FileNotFoundError):  # the kernel has been abandoned
-            return self._console.read_bytes().count(b"Out of memory: Killed process")
-        return 0
+            output = self._console.read_text(encoding="utf-8", errors="replace")
+            return [name or "the kernel" for name in _OUT_OF_MEMORY.findall(output)]
+        return []
+
+    def check_memory(self, earlier_victims: int = 0) -> None:
+        """Raise LabError if the kernel has run out of memory. The first ``earlier_victims`` are ignored."""
+        if victims := self.list_oom_victims()[earlier_victims:]:
+            raise LabError(
+                f"the lab ran out of memory at its limit of {self._memory_mb} MB, which ended "
+                f"{', '.join(dict.fromkeys(victims))}; set {memory.SIZE_VARIABLE} to a larger number"
+            )
 
     def crash_error(self, console_log: Path) -> LabError:
         """Save the console output of a kernel that has exited, and return the error to raise."""
@@ -241,7 +252,7 @@ class RunningJob:
         self._emit = emit
         self._watchdog = watchdog
         self._reader = Reader(job.records)
-        self._earlier_oom_kills = machine.count_oom_kills()
+        self._earlier_oom_victims = len(machine.list_oom_victims())
 
     def wait(self, poll: Callable[[], _Result | None]) -> _Result | None:
         """Run the kernel and emit the lab's records until ``poll`` returns a result, or until the lab ends.
@@ -263,9 +274,14 @@ class RunningJob:
                 waited_s += interval_s
                 limit_s = min(max(waited_s * _POLL_FRACTION, _POLL_INTERVAL_S), _LONG_POLL_INTERVAL_S)
                 interval_s = min(interval_s * 1.2, limit_s)
+        except LabError:
+            self._machine.check_memory(self._earlier_oom_victims)
+            raise
         finally:
             self._machine.suspend()
         self._forward_records()
+        # The loss of any process could decide the verdict, even if the lab has not noticed it.
+        self._machine.check_memory(self._earlier_oom_victims)
         if result is None:
             self._finish()
         return result
@@ -279,8 +295,6 @@ class RunningJob:
         self._job.remove()
         if isinstance(error, HostError) and error.missing.startswith(str(self.folder.parent)):
             raise WriteError(error.missing, _DISK_FULL_HINT)
-        if type(error) is LabError and self._machine.count_oom_kills() > self._earlier_oom_kills:
-            raise LabError(f"the User Mode Linux kernel reached its memory limit: {error}")
         if error is not None:
             raise error
 
@@ -321,6 +335,7 @@ def command(
         *(f"mem={memory_mb}M", "root=/dev/root", "rootfstype=hostfs", "hostfs=/", "rw"),
         *(_IN_VIRTUAL_TIME if line is None else ("ssl=null", f"ssl0=fd:{line}")),
         *((WITHOUT_OVS_DATAPATH,) if line is None and not has_ovs_datapath else ()),
+        "sysctl.vm.overcommit_memory=1",  # a refused allocation would not be reported as a lack of memory
         "random.trust_cpu=on",  # otherwise gathering entropy takes a second
         *("norandmaps", "quiet", "panic=-1", "con=null", "con0=null,fd:1"),
         *(f"init={sys.executable}", f"PYTHONPATH={package}", f"PATH={os.environ.get('PATH', os.defpath)}"),

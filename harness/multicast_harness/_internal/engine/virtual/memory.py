@@ -1,4 +1,4 @@
-"""Choose the folder for the file that backs the memory of a User Mode Linux (UML) kernel.
+"""Choose the memory size of a User Mode Linux (UML) kernel, and the folder for the file that backs it.
 
 The kernel maps the file as executable. Containers often have a 64 MB /dev/shm mounted noexec, which would
 make the kernel exit without an error message. The kernel uses the folder named by ``$TMPDIR``.
@@ -10,8 +10,12 @@ import os
 import tempfile
 from collections.abc import Iterable
 
-from multicast_harness._internal.errors import HostError
+from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 
+SIZE_VARIABLE = "MCAST_VIRTUAL_MEMORY_MB"
+_MIN_MB = 256
 MEMORY_MB = 1024
 """The usual memory limit of a kernel. Host memory is only allocated as it is used."""
 _SHARED_DAEMONS, _PER_DAEMON_MB = 6, 192
@@ -19,6 +23,19 @@ _SHARED_DAEMONS, _PER_DAEMON_MB = 6, 192
 _SHARED_MULTICAST_DAEMONS, _PER_MULTICAST_DAEMON_MB = 3, 384
 """The same limits for multicast. A daemon grows to about 330 MB while its ring loses multicast under load."""
 _SHARED = "/dev/shm"  # noqa: S108  the kernel creates an unlinked file there
+
+
+def limit_mb(plan: Plan) -> int:
+    """Return the memory limit for a plan's lab. Raises LabError if the user's setting is invalid."""
+    if setting := os.environ.get(SIZE_VARIABLE):
+        if not setting.isdecimal() or int(setting) < _MIN_MB:
+            raise LabError(f'{SIZE_VARIABLE} is "{setting}"; set it to a whole number of at least {_MIN_MB}')
+        return int(setting)
+    clusters = installed_clusters(plan)
+    return required_mb(
+        sum(len(cluster.hosts) for cluster in clusters),
+        uses_multicast=any(cluster.transport.needs_multicast for cluster in clusters),
+    )
 
 
 def required_mb(daemons: int, *, uses_multicast: bool = False) -> int:

@@ -27,6 +27,7 @@ from multicast_harness._internal.engine.control import addresses
 from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.engine.virtual import sessions
 from multicast_harness._internal.engine.virtual.devices import mount_devices
+from multicast_harness._internal.engine.virtual.guest_images import restore_attributes
 from multicast_harness._internal.engine.virtual.job import internal_error
 from multicast_harness._internal.engine.virtual.multiplexer import Multiplexer
 from multicast_harness._internal.engine.virtual.persistent_labs import HOLD
@@ -49,6 +50,7 @@ def serve(folder: Path) -> None:
     wanted = (folder / "wanted").read_bytes()
     plan, scenario, name, home, options = pickle.loads(wanted)  # noqa: S301  written by our parent
     import_module("multicast_harness._internal.engine.netns.lab")  # reads /proc
+    restore_attributes(options.images.values())
     os.chdir(home)
     gc.freeze()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # let the kernel reap orphaned processes

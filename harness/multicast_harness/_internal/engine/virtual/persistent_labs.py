@@ -20,6 +20,7 @@ from multicast_harness._internal.plan.types.model import Plan
 from ..common.base import Emit, Options, PersistentLabSettings
 from ..control import addresses
 from ..netns.network.limits import refusals
+from . import memory
 from .guest_kernel import GuestKernel
 from .multiplexer import Multiplexer
 
@@ -63,7 +64,12 @@ def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit, opti
         folder=Path(), hold=True, images=options.images, allow_host_control=options.allow_host_control
     )
     wanted = pickle.dumps((plan, keep.scenario, keep.name, Path.cwd(), options))
-    with closing(here), closing(GuestKernel(kernel, line=there.fileno(), wanted=wanted)) as machine:
+    with (
+        closing(here),
+        closing(
+            GuestKernel(kernel, line=there.fileno(), wanted=wanted, memory_mb=memory.limit_mb(plan))
+        ) as machine,
+    ):
         there.close()
         here.setblocking(False)
         holder = _HostEndpoint(here, keep, emit)
@@ -71,12 +77,14 @@ def hold(kernel: Path, plan: Plan, keep: PersistentLabSettings, emit: Emit, opti
             try:
                 holder.turn()
             except LabError as error:
+                machine.check_memory()
                 if holder.error is not None:
                     raise holder.error from error
                 raise LabError(
                     f"the User Mode Linux kernel exited unexpectedly:\n{machine.console_tail()}"
                 ) from error
             if not machine.is_alive():
+                machine.check_memory()
                 raise LabError(f"the User Mode Linux kernel exited unexpectedly:\n{machine.console_tail()}")
 
 
