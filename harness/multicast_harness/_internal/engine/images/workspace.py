@@ -21,6 +21,8 @@ from . import limits, trees
 
 TIMEOUT_S = 1800
 _CHECK_INTERVAL_S = 1.0
+_MAX_CHECK_SHARE = 0.05
+"""The share of the time that measuring the size of a large image may take."""
 _LAST_LINES = 8
 _URL_SECRET = re.compile(r'(?<=://)[^/\s]+(?=@)|(?<=\?)[^\s"]+')
 """The credentials and the query of a URL. ``secrets.redact`` would also hide everything after "sha256"."""
@@ -91,12 +93,15 @@ class Workspace:
         self, process: subprocess.Popen[bytes], activity: str, output: Path | None
     ) -> tuple[bytes, bytes]:
         deadline_s = time.monotonic() + TIMEOUT_S
+        interval_s = _CHECK_INTERVAL_S
         while time.monotonic() < deadline_s:
             with suppress(subprocess.TimeoutExpired):
-                return process.communicate(timeout=_CHECK_INTERVAL_S)
+                return process.communicate(timeout=interval_s)
             if output is not None:
+                began_s = time.process_time()
                 # A compressed layer does not declare its unpacked size.
                 size = limits.check_tree_size(trees.walk(output))
+                interval_s = max(_CHECK_INTERVAL_S, (time.process_time() - began_s) / _MAX_CHECK_SHARE)
                 self.on_progress(f"{activity} ({size // limits.MEGABYTE} MB)")
         raise ImageError(f"{activity} did not finish within {TIMEOUT_S} s")
 
