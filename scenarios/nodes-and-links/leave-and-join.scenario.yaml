@@ -18,7 +18,7 @@ timeline:
   - {at: 20s, name: joined, join: {node: n3, stream: totem}}
 expect:
   - {deliver: totem, until: left, result: all}
-  - {deliver: totem, after: joined + 2s, result: all}
+  - {deliver: totem, after: joined + 2s, until: 30s, result: all}
 variants:
   no-querier:
     role: fault
@@ -33,7 +33,9 @@ variants:
       - {load: n3, after: left + 4s, until: joined - 1s, at_most: 0%}
   immediate-leave:
     role: fix
-    about: Immediate leave is enabled on the switch, and the stream to n3 stops as soon as n3 leaves.
+    about: >-
+      Immediate leave is enabled on the switch, and the stream to n3 stops as soon as n3 leaves. The network still needs
+      a querier, or the other memberships expire after 260 s.
     network: {switches: {sw1: {fast_leave: on}}}
     expect:
       - {load: n3, after: left + 1s, until: joined - 1s, at_most: 0%}

@@ -33,8 +33,10 @@ variants:
       - {deliver: feed, to: outside, until: joined, result: none}
   floods-unregistered:
     role: fix
-    about: Switch sw1 floods unregistered groups, so the external receiver gets the stream from the start.
-    network: {switches: {sw1: {unregistered: flood}}}
+    about: >-
+      Both switches flood unregistered groups, so the external receiver gets the stream from the start, and also after
+      its membership has expired.
+    network: {switches: {sw1: {unregistered: flood}, sw2: {unregistered: flood}}}
     expect:
       - {deliver: feed, to: outside, result: all}
   switch-queries:

@@ -8,6 +8,7 @@ from ..changes.planned.origin import apply_to_origin, has_unknown_switch, may_ru
 from ..engine.batch.coordinator import Batch
 from ..search.audit import run
 from ..search.audit.model import AuditResult
+from ..verdict.acceptance import unaccepted
 from .scenarios import Source, variant_of
 from .site_options import parse_site_options
 
@@ -49,4 +50,8 @@ def audit(
     for finding, change in zip(result.findings, changes, strict=True):
         findings.append(replace(finding, remedy=replace(finding.remedy, change=change)))
     result = replace(result, findings=tuple(findings))
-    return replace(result, doubts=result.doubts + result.assumptions, assumptions=()) if strict else result
+    if not strict:
+        return result
+    doubts = unaccepted(result.assumptions, variant.scenario.accepted)
+    accepted = tuple(item for item in result.assumptions if item not in doubts)
+    return replace(result, doubts=result.doubts + doubts, assumptions=accepted)

@@ -15,6 +15,7 @@ from ..engine.runner import backends
 from ..engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.pool import Pool
+from ..engine.runner.review.checks import preview
 from ..engine.runner.sensitivity import Sensitivity, vendor_defaults
 from ..engine.runner.session import RunRequest
 from ..errors import HostError
@@ -78,7 +79,8 @@ def find_fix(
     assumptions, sensitivity = _assumptions(executor, original, plan, alternatives, when)
     unchanged = FixResult(plan=plan, assumptions=assumptions, sensitivities=(sensitivity,))
     if before is Status.PASSED:
-        return replace(unchanged, notes=(*cluster_notes(plan, executor), *reasons))
+        assumptions = (*preview(original, plan).doubts, *assumptions)  # the run may end before the fault
+        return replace(unchanged, assumptions=assumptions, notes=(*cluster_notes(plan, executor), *reasons))
     if reasons:
         skipped = SearchResult(fixes=(), judged=0, size=0, is_complete=True, before=before)
         return replace(unchanged, found=skipped, notes=reasons)

@@ -19,7 +19,7 @@ from ..engine.runner.events import Listener, ignore
 from ..engine.runner.folder import DEFAULT_PARENT
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.predict import Prediction
-from ..errors import ArgumentError, write_error
+from ..errors import ArgumentError, ScenarioError, write_error
 from ..files import write_atomically
 from ..plan.build import build
 from ..plan.types.model import Plan
@@ -128,6 +128,19 @@ def plan_of(source: Source, seed: int | None = None) -> Plan:
     return plan if seed is None else replace(plan, seed=seed)
 
 
+def _plan_and_variant(source: Source, seed: int | None) -> tuple[Plan, LoadedVariant | None]:
+    """Return a plan and its variant. The variant is None for a plan that no file describes."""
+    if not isinstance(source, Plan):
+        variant = variant_of(source)
+        return plan_of(variant, seed), variant
+    try:
+        variant = load_scenario(source.file, source.variant)
+        is_described = replace(build(variant), seed=source.seed, speed=source.speed) == source
+    except (ArgumentError, ScenarioError):
+        is_described = False
+    return plan_of(source, seed), variant if is_described else None
+
+
 def check_backend(name: str) -> None:
     """Raise ArgumentError if no backend has this name."""
     if not backends.is_known(name):
@@ -148,8 +161,11 @@ def predict(
     An invalid file raises ScenarioError. Errors during the simulation are returned in ``outcome.error``.
     ``alternatives`` is the maximum number of combinations of unverified vendor defaults to predict.
     """
-    found = prediction.predict(plan_of(plan, seed), backend=backend, listen=listen, key=key)
-    return replace(found, outcome=with_alternatives(found.outcome, alternatives))
+    from ..engine.runner.review.checks import reviewed_outcome  # noqa: PLC0415  most commands review nothing
+
+    planned, variant = _plan_and_variant(plan, seed)
+    found = prediction.predict(planned, backend=backend, listen=listen, key=key)
+    return replace(found, outcome=with_alternatives(reviewed_outcome(found, variant), alternatives))
 
 
 def run_scenario(  # noqa: PLR0913  one parameter for each option
@@ -184,7 +200,7 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     from ..engine.runner.session import RunRequest  # noqa: PLC0415
     from .inspecting import inspector_for  # noqa: PLC0415
 
-    plan = plan_of(scenario, seed)
+    plan, variant = _plan_and_variant(scenario, seed)
     switch = None
     if real_switch is not None:
         switch = RealSwitch.parse(real_switch, allow_other_hosts=allow_other_hosts, listen_s=listen_s)
@@ -200,6 +216,7 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
         retry=retry,
         real_switch=switch,
         inspector=inspector_for(plan),
+        variant=variant,
     )
     with Runs(listen=listen) as runs:
         runs.submit(plan.name, request)

@@ -85,7 +85,9 @@ def search_faults(  # noqa: PLR0913  independent options
             allow_host_control=allow_host_control,
         )
         subject = ScenarioSubject(variant, request, faults)
-    result = SearchResult(name=plan.name, backend=backend, seed=plan.seed, space=subject.space)
+    result = SearchResult(
+        name=plan.name, backend=backend, seed=plan.seed, space=subject.space, accepted=plan.accepted
+    )
     Search(subject, result, budget or Budget(), on_progress).run(shard, save=save)
     return result
 

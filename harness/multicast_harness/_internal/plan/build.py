@@ -263,7 +263,7 @@ def _assemble(
         images=steps.images,
         actions=steps.actions,
         expectations=evaluation.expectations,
-        accepted=tuple(entry.as_acceptance() for entry in scenario.accept or ()),
+        accepted=scenario.accepted,
         quirk=scenario.quirk or "",
         disconnections=network.wiring.disconnections,
         states=() if steps.union is None else steps.union.recorded_states(),

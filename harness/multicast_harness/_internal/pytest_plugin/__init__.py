@@ -16,9 +16,19 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from ..scenario.file_names import SUFFIX as SUFFIX
-from ..scenario.file_names import SUFFIXES
+from ..scenario.file_names import SUFFIXES, YAML_SUFFIXES
 from .shard_key import PART_KEY as PART_KEY
-from .shared import ASSUMPTIONS, FIXTURE, RUNNER_KEY, SEARCH_FIXTURE, SKIP_REASON, START_KEY, TOLD_KEY, tell
+from .shared import (
+    ASSUMPTIONS,
+    DURATION,
+    FIXTURE,
+    RUNNER_KEY,
+    SEARCH_FIXTURE,
+    SKIP_REASON,
+    START_KEY,
+    TOLD_KEY,
+    tell,
+)
 from .summary import print_summary
 
 if TYPE_CHECKING:
@@ -35,8 +45,12 @@ MARKERS = (
 )
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
+_OTHER_YAML_KEY: pytest.StashKey[set[Path]] = pytest.StashKey()
+"""Config stash key for the YAML files in the selected folders that are not named like scenarios."""
+_UNCOLLECTED_KEY: pytest.StashKey[set[str]] = pytest.StashKey()
+"""Config stash key for the warnings about files that were not collected, including those of xdist workers."""
+_WORKER_WARNINGS = "harness_uncollected"
 _WORKER_MESSAGES = "harness_told"
-_NOTHING_TO_RUN = (pytest.ExitCode.USAGE_ERROR, pytest.ExitCode.NO_TESTS_COLLECTED)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -223,6 +237,10 @@ def _check_captures(ports: list[str], wanted: list[str]) -> None:
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
     """Return a collector for a file if it is a multicast-harness scenario file. Otherwise, return None."""
     if not file_path.name.endswith(SUFFIXES):
+        # pytest also offers the neighbours of a file that is named on the command line.
+        paths = (file_path, *file_path.parents) if file_path.suffix.lower() in YAML_SUFFIXES else ()
+        if any(map(parent.session.isinitpath, paths)):
+            parent.config.stash.setdefault(_OTHER_YAML_KEY, set()).add(file_path)
         return None
     from ..scenario.ownership import is_scenario_file  # noqa: PLC0415  needed only for scenario files
 
@@ -298,8 +316,20 @@ def pytest_runtest_makereport(
         setattr(report, SKIP_REASON, report.longrepr[2].removeprefix("Skipped: "))
     outcome = getattr(item, "outcome", None) if START_KEY in item.stash else None
     if outcome is not None and outcome.status is not None and call.when == "call":
-        setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in outcome.assumptions])
+        from ..reporting.text.outcomes import listed_assumptions  # noqa: PLC0415  needed only for scenarios
+
+        setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in listed_assumptions(outcome)])
     return report
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_report_teststatus(report: pytest.CollectReport | pytest.TestReport) -> Generator[None, Any, Any]:
+    """Add the simulated time to the word that ``-v`` prints for a scenario that has passed."""
+    status = yield
+    if not hasattr(report, ASSUMPTIONS) or status[2] != "PASSED":
+        return status
+    duration_s = dict(report.user_properties).get(DURATION)
+    return status if duration_s is None else (*status[:2], f"PASSED ({duration_s:.10g} s simulated)")
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
@@ -311,7 +341,10 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     if runner is not None:
         runner.close()
         tell(session.config, runner.problem, runner.describe_slowdown())
+    uncollected = session.config.stash.setdefault(_UNCOLLECTED_KEY, set())
+    uncollected.update(_describe_uncollected(session))
     if hasattr(session.config, "workeroutput"):
+        session.config.workeroutput[_WORKER_WARNINGS] = list(uncollected)
         session.config.workeroutput[_WORKER_MESSAGES] = list(session.config.stash.get(TOLD_KEY, ()))
 
 
@@ -321,7 +354,9 @@ def pytest_testnodedown(node: Any) -> None:
 
     A worker that crashed provides no messages.
     """
-    tell(node.config, *getattr(node, "workeroutput", {}).get(_WORKER_MESSAGES, ()))
+    output = getattr(node, "workeroutput", {})
+    tell(node.config, *output.get(_WORKER_MESSAGES, ()))
+    node.config.stash.setdefault(_UNCOLLECTED_KEY, set()).update(output.get(_WORKER_WARNINGS, ()))
 
 
 def pytest_terminal_summary(
@@ -329,14 +364,22 @@ def pytest_terminal_summary(
 ) -> None:
     """Print the notes about scenario runs, such as retries, and the assumptions of the results."""
     messages = list(config.stash.get(TOLD_KEY, {}))
-    others = config.stash.get(LEFT_OUT_KEY, {})
-    if others and (RUNNER_KEY in config.stash or exitstatus in _NOTHING_TO_RUN):
-        from ..engine.runner.paths import relative_path  # noqa: PLC0415  needed only for scenario files
-        from ..scenario.ownership import describe_skipped_files  # noqa: PLC0415  needed only for scenario files
+    warnings = sorted(config.stash.get(_UNCOLLECTED_KEY, ()))
+    print_summary(terminalreporter, messages, passed=exitstatus == pytest.ExitCode.OK, warnings=warnings)
 
-        here = config.invocation_params.dir
-        messages.append(describe_skipped_files(relative_path(file, here) for file in others))
-    print_summary(terminalreporter, messages, passed=exitstatus == pytest.ExitCode.OK)
+
+def _describe_uncollected(session: pytest.Session) -> Iterator[str]:
+    """Yield warnings about files that look like scenarios, unless the session only runs unrelated tests."""
+    stash = session.config.stash
+    foreign, other_yaml = stash.get(LEFT_OUT_KEY, {}), stash.get(_OTHER_YAML_KEY, set())
+    if not (foreign or other_yaml) or (RUNNER_KEY not in stash and session.testscollected):
+        return
+    from ..engine.runner.paths import relative_path  # noqa: PLC0415  needed only for scenario files
+    from ..scenario.ownership import describe_misnamed_files, describe_skipped_files  # noqa: PLC0415
+
+    if foreign:
+        yield describe_skipped_files(map(relative_path, foreign))
+    yield from describe_misnamed_files(map(relative_path, other_yaml))
 
 
 def _uses_harness(item: pytest.Item) -> bool:

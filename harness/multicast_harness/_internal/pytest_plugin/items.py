@@ -28,15 +28,16 @@ from ..engine.runner.paths import relative_path
 from ..engine.runner.sensitivity import alternatives_limit
 from ..engine.runner.session import RunRequest, order_backends
 from ..errors import ArgumentError, ExitCode, HarnessError, LabError, ScenarioError
-from ..plan.build import build_all
+from ..plan.build import build_variants
 from ..plan.types.model import Plan
 from ..reporting.text import comparison, outcomes
 from ..reporting.text.assumptions import counted
 from ..scenario import source
+from ..scenario.loader import LoadedVariant
 from ..terminal import terminal_width
 from .host_errors import may_skip, with_pytest_remedy
 from .runner import Runner
-from .shared import REMARK, RETRIES, RUNNER_KEY, START_KEY
+from .shared import DURATION, REMARK, RETRIES, RUNNER_KEY, START_KEY, WARNING
 
 
 class DeliveryFailedError(Exception):
@@ -91,10 +92,10 @@ class ScenarioFile(pytest.File):
             raise self.CollectError("\n".join(str(problem) for problem in error.problems)) from None
         runner = _runner(self.config)
         items = []
-        for plan in plans:
+        for variant, plan in plans:
             line = source.find(tree, ("variants", plan.variant), key=True).line
             for name in names:
-                request = self._request(plan, name, runner.parent)
+                request = self._request(variant, plan, name, runner.parent)
                 items.append(
                     ScenarioItem.from_parent(
                         self,
@@ -109,11 +110,12 @@ class ScenarioFile(pytest.File):
                 )
         return items
 
-    def _request(self, plan: Plan, backend: str, parent: Path) -> RunRequest:
+    def _request(self, variant: LoadedVariant, plan: Plan, backend: str, parent: Path) -> RunRequest:
         compare = self.config.getoption("--harness-compare")
         lab, other, leads = order_backends(backend, compare) if compare else (backend, "", False)
         return RunRequest(
             plan=plan,
+            variant=variant,
             backend=lab,
             parent=parent,
             hold_failed=self.config.getoption("--harness-hold"),
@@ -126,16 +128,31 @@ class ScenarioFile(pytest.File):
             or self.config.getini("harness_allow_programs"),
         )
 
-    def _plans(self, file: Path) -> tuple[Plan, ...]:
-        """Return the plans of all variants in the file.
+    def _plans(self, file: Path) -> list[tuple[LoadedVariant, Plan]]:
+        """Return all variants in the file, each with its plan.
 
         Raises ScenarioError listing the errors of every variant.
         """
         seed = self.config.getoption("--harness-seed")
-        return tuple(plan if seed is None else replace(plan, seed=seed) for plan in build_all(file))
+        return [
+            (variant, plan if seed is None else replace(plan, seed=seed))
+            for variant, plan in build_variants(file)
+        ]
 
 
-_PROPERTIES = ("backend", "seed", "kernel", "run_folder", REMARK, RETRIES, "compared", "assumption")
+_PROPERTIES = (
+    "backend",
+    "seed",
+    "kernel",
+    "run_folder",
+    REMARK,
+    RETRIES,
+    "compared",
+    "assumption",
+    "accepted",
+    WARNING,
+    DURATION,
+)
 """The names of the user properties that an item sets."""
 
 
@@ -194,7 +211,10 @@ class ScenarioItem(pytest.Item):
             *((REMARK, remark) for remark in outcome.remarks),
             *([(RETRIES, outcome.retries)] if outcome.retries else []),
             *self._compared(outcome),
-            *(("assumption", str(assumption)) for assumption in outcome.assumptions),
+            *(("assumption", str(assumption)) for assumption in outcome.open_assumptions),
+            *(("accepted", str(entry)) for entry in outcome.accepted),
+            *((WARNING, warning) for warning in outcome.warnings),
+            *([(DURATION, outcome.plan.duration_s)] if outcome.status is not None else []),
         ]
         if may_skip(self.config, outcome.error) and self.request.real_switch is None:
             pytest.skip(f"{outcome.error}; to run without a lab, use --harness-backend model")
@@ -208,7 +228,7 @@ class ScenarioItem(pytest.Item):
             raise DeliveryFailedError(outcome)
         self._raise_if_diverged(outcome)
         if outcome.exit_code is ExitCode.UNVERIFIED:
-            raise _UnverifiedError(f"the scenario passed but depends on {counted(outcome.assumptions)}")
+            raise _UnverifiedError(f"the scenario passed but depends on {counted(outcome.open_assumptions)}")
 
     def _compared(self, outcome: Outcome) -> Iterator[tuple[str, object]]:
         """Yield the pytest user properties that record a comparison between two backends.

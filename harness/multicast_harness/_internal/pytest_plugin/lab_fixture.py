@@ -18,6 +18,7 @@ from ..engine.common.programs import DATE_VARIABLE
 from ..engine.runner import backends
 from ..engine.runner.paths import relative_path
 from ..errors import ArgumentError, HostError, ImageError, ScenarioError
+from ..reporting.text.assumptions import accept_hint
 from ..scenario.variant_path import split
 from ..testing.fixture.lab import Lab, open_lab
 from .host_errors import may_skip, with_pytest_remedy
@@ -184,8 +185,9 @@ class _LabPlugin:
             pytest.fail(f"the test requests {SEARCH_FIXTURE}, but never calls it", pytrace=False)
         if (lab := item.stash.get(_LAB_KEY, None)) is not None:
             lab.check()
-            if item.config.getoption("--harness-strict") and lab.assumptions:
-                listed = "\n".join(map(str, lab.assumptions))
+            item.user_properties += [("accepted", str(entry)) for entry in lab.accepted]
+            if item.config.getoption("--harness-strict") and (assumptions := lab.open_assumptions):
+                listed = "\n".join((*map(str, assumptions), *accept_hint(assumptions)))
                 pytest.fail(f"the test passed but depends on assumptions:\n{listed}", pytrace=False)
 
     @pytest.hookimpl(wrapper=True)
@@ -196,7 +198,7 @@ class _LabPlugin:
         report = yield
         lab = item.stash.get(_LAB_KEY, None)
         if call.when == "call":
-            assumptions = item.stash.get(ASSUMED_KEY, None) if lab is None else lab.assumptions
+            assumptions = item.stash.get(ASSUMED_KEY, None) if lab is None else lab.open_assumptions
             if assumptions is not None:
                 setattr(report, ASSUMPTIONS, [assumption.as_data() for assumption in assumptions])
         if lab is None or call.when == "teardown":

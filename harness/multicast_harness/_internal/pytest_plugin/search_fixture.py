@@ -20,6 +20,7 @@ from ..search.faults.nemesis import Experiment, Invariant
 from ..search.faults.result import ENVIRONMENT_NOTES, SearchFailure, SearchResult
 from ..search.faults.space import Faults
 from ..testing.fixture import LabFailure
+from ..verdict.acceptance import unaccepted
 from . import lab_fixture, lab_results
 from .progress import show_progress
 from .shared import REMARK, SEARCH_FIXTURE, tell
@@ -158,7 +159,7 @@ class FaultSearch:
                 selection = [f"{file}::{test}[{_replace_own_id(item, result.saved.stem)}]"]
             replay = shlex.join(("pytest", *selection, f"--harness-backend={result.backend}"))
             text += f"\nreplay: {replay}"
-        item.stash[lab_fixture.ASSUMED_KEY] = result.assumptions
+        item.stash[lab_fixture.ASSUMED_KEY] = unaccepted(result.assumptions, result.accepted)
         lab_results.attach(item, None, backend=result.backend, replay=replay, note=result.summary)
         if result.failure is not None and result.failure.folder is not None:
             lab_results.copy_lab(item, result.failure.folder)

@@ -15,6 +15,10 @@ if TYPE_CHECKING:
 
 REMARK = "remark"
 """The name of the pytest user property that holds a remark about a run, shown in the terminal summary."""
+WARNING = "scenario_warning"
+"""The name of the pytest user property that holds a warning about a scenario or its run."""
+DURATION = "simulated_s"
+"""The name of the pytest user property that holds the scenario time that a run has covered."""
 RETRIES = "retries"
 """The name of the pytest user property that holds the number of retries of a run, if it was retried."""
 FIXTURE = "mcast_lab"

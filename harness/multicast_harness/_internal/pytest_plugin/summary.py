@@ -1,4 +1,4 @@
-"""The notes and assumptions that the plugin prints in pytest's terminal summary.
+"""The warnings, notes and assumptions that the plugin prints in pytest's terminal summary.
 
 This module is loaded into every pytest run, so it imports other modules only if there is something to print.
 """
@@ -6,22 +6,26 @@ This module is loaded into every pytest run, so it imports other modules only if
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from typing import Any
 
 import pytest
 
 from ..terminal import terminal_width, wrap_lines
-from .shared import ASSUMPTIONS, REMARK, RETRIES, SKIP_REASON
+from .shared import ASSUMPTIONS, REMARK, RETRIES, SKIP_REASON, WARNING
 
 MAX_LINES = 10
 """The maximum number of lines that the plugin prints after a passing session, including the headings."""
 
 
-def print_summary(reporter: pytest.TerminalReporter, messages: list[str], *, passed: bool) -> None:
+def print_summary(
+    reporter: pytest.TerminalReporter, messages: list[str], *, passed: bool, warnings: Iterable[str] = ()
+) -> None:
     """Print the session's messages, and the notes, retries and assumptions of its tests.
 
     After a passing session, entries are replaced by counts until the summary fits in ``MAX_LINES``. After a
-    failure, only the notes of the failed tests are printed. The reasons for skips are always printed in full.
+    failure, only the notes of the failed tests are printed. Warnings and the reasons for skips are always
+    printed in full.
     """
     config = reporter.config
     reports = [report for reports in reporter.stats.values() for report in reports]
@@ -48,6 +52,7 @@ def print_summary(reporter: pytest.TerminalReporter, messages: list[str], *, pas
         height += 0 if all_assumptions else _height(sections["assumptions"])
         if height <= available or not passed:
             break
+    sections["scenario warnings"] = list(wrap_lines([*warnings, *_warning_lines(reports)], terminal_width()))
     sections["not tested"] = _skip_lines(reports)
     for heading, lines in sections.items():
         if lines:
@@ -67,6 +72,16 @@ def _remarks(reports: list[Any]) -> list[str]:
             if name == REMARK:
                 remarks.append(f"{report.nodeid}: {value}")
     return remarks
+
+
+def _warning_lines(reports: list[Any]) -> list[str]:
+    """Return each warning once, followed by the variants to which it applies."""
+    variants: dict[str, set[str]] = {}
+    for report in reports:
+        for name, warning in getattr(report, "user_properties", ()):
+            if name == WARNING:
+                variants.setdefault(warning, set()).add(report.nodeid.rpartition("::")[2].partition("[")[0])
+    return [f"{warning} ({', '.join(sorted(names))})" for warning, names in sorted(variants.items())]
 
 
 def _skip_lines(reports: list[Any]) -> list[str]:

@@ -74,6 +74,8 @@ class Result:
     whole: str = ""
     """The command that generates the full report of this run."""
     assumptions: tuple[Assumption, ...] = ()
+    accepted: tuple[str, ...] = ()
+    """The ``accept`` entries that applied. Their assumptions are not in ``assumptions``."""
     is_test: bool = False
     """Whether the result belongs to a test that controlled a lab, rather than to a scenario."""
     message: str = ""
@@ -98,6 +100,7 @@ def result_from_data(data: Mapping[str, Any]) -> Result:
         ),
         "notes": tuple(data["notes"]),
         "assumptions": from_data(data.get("assumptions", ())),
+        "accepted": tuple(data.get("accepted", ())),
         "activity": tuple(data.get("activity", ())),
     }
     return Result(**{**data, **restored})

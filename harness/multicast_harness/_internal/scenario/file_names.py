@@ -7,6 +7,9 @@ SUFFIX = ".scenario.yaml"
 """The suffix of the scenario files that the harness writes."""
 SUFFIXES = (SUFFIX, ".scenario.yml")
 """The suffixes by which the harness recognises scenario files."""
+RUN_COPY = "scenario-as-run.yaml"
+"""The copy of a scenario in its run folder, which must not be collected."""
+YAML_SUFFIXES = (".yaml", ".yml")
 
 
 def scenario_stem(name: str) -> str:

@@ -12,6 +12,7 @@ from typing import Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
+from ..verdict.acceptance import Acceptance
 from .fields import Length, Name, Parameter, Texts
 from .sections.assumptions import AcceptEntry, AssumptionEntry
 from .sections.expectations import Expectation
@@ -141,6 +142,11 @@ class Scenario(Strict):
         default_factory=dict,
         description='Named commands and files, which a "linux" section or step includes with "state".',
     )
+
+    @property
+    def accepted(self) -> tuple[Acceptance, ...]:
+        """The entries of ``accept``."""
+        return tuple(entry.as_acceptance() for entry in self.accept or ())
 
     @property
     def has_configure_steps(self) -> bool:

@@ -16,11 +16,12 @@ explicitly to a command is always treated as a scenario.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from ..errors import ScenarioError
 from ..text import abbreviate
+from .file_names import RUN_COPY, SUFFIX, SUFFIXES, YAML_SUFFIXES
 from .source import Mapping, parse
 from .source.decoding import decode
 from .source.reader import MAX_BYTES
@@ -37,6 +38,7 @@ _NESTED_NETWORK_KEY = re.compile(r"""\b(?:switches|topology)["']?[ \t]*:""")
 """Matches a network that is defined only in a variant, or whose heading is missing or wrongly indented."""
 _SMALLEST_SCENARIOS = ({"scenario", "network"}, {"scenario", "topology"}, {"scenario", "variants"})
 _DEVICES_KEY = re.compile(r"""\b(?:switches|bridges|nodes|topology)["']?[ \t]*:""")
+_EXPECT_KEY = re.compile(r"""\bexpect["']?[ \t]*:""")
 _TYPO_SIMILARITY = 0.7
 
 
@@ -46,8 +48,7 @@ def is_scenario_file(path: Path) -> bool:
     A file without read permission counts as a scenario, so that the loader reports the error.
     """
     try:
-        with path.open("rb") as stream:
-            text = decode(stream.read(MAX_BYTES), "replace")
+        text = _read(path)
     except OSError as error:
         return isinstance(error, PermissionError)
     # Scan for unindented keys first, because an error can make the file invalid YAML.
@@ -58,6 +59,24 @@ def describe_skipped_files(files: Iterable[Path]) -> str:
     """Return the message about files that were skipped because they belong to other tools."""
     names = [str(file) for file in files]
     return f"skipped files that are not multicast-harness scenarios: {abbreviate(names, _MAX_SHOWN)}"
+
+
+def describe_misnamed_files(files: Iterable[Path]) -> Iterator[str]:
+    """Yield a warning for each YAML file that is a scenario with expectations, but lacks the suffix."""
+    for file in sorted(files):
+        if file.suffix.lower() not in YAML_SUFFIXES or file.name.endswith(SUFFIXES) or file.name == RUN_COPY:
+            continue
+        try:
+            has_expectations = file.is_file() and _EXPECT_KEY.search(_read(file))
+        except OSError:
+            continue
+        if has_expectations and is_scenario_file(file):
+            yield f"{file}: this scenario was not collected; give the file the suffix {SUFFIX}"
+
+
+def _read(path: Path) -> str:
+    with path.open("rb") as stream:
+        return decode(stream.read(MAX_BYTES), "replace")
 
 
 def _is_scenario(keys: list[str], text: str) -> bool:

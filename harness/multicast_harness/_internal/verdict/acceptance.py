@@ -8,6 +8,9 @@ from typing import Any
 
 from ..assumptions import Assumption, AssumptionCode
 
+_DERIVED_PARAMETERS = frozenset({"behaviour", "reversed_by", "timeout_s"})
+"""The parameters that follow from the others, and that change with the wording or the options of a run."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Acceptance:
@@ -20,7 +23,8 @@ class Acceptance:
     @classmethod
     def narrowest(cls, assumption: Assumption, why: str) -> Acceptance:
         """Return the entry that accepts an assumption, and as few others as possible."""
-        return cls(code=assumption.code, parameters=_parameters_of(assumption), why=why)
+        parameters = tuple(item for item in _parameters_of(assumption) if item[0] not in _DERIVED_PARAMETERS)
+        return cls(code=assumption.code, parameters=parameters, why=why)
 
     def accepts(self, assumption: Assumption) -> bool:
         """Return whether this entry applies to an assumption."""

@@ -10,6 +10,8 @@ import click
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.folder import PLAN, SOURCE, check_folder
+from multicast_harness._internal.engine.runner.review.checks import with_review
+from multicast_harness._internal.engine.runner.review.conclusion import apply_review, with_stored_review
 from multicast_harness._internal.engine.runner.stored_runs import evaluate_folder
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.name_matching import format_names
@@ -53,9 +55,15 @@ def command(
     check_folder(run)
     plan = plan_file.load(run / PLAN)
     if other or scenario:
-        plan = _other_expectations(plan, run, other or plan.variant, scenario)
+        file = scenario or (plan.file if plan.file.exists() else run / SOURCE)
+        (variant,) = variants((f"{file}::{other or plan.variant}",), ())
+        stored = evaluate_folder(_other_expectations(plan, build(variant)), run)
+        outcome = stored.outcome
+        if variant.name == plan.variant:  # the review simulates the variant, so it must be the one that ran
+            outcome = apply_review(with_review(outcome, stored.records, variant))
+    else:
+        outcome = with_stored_review(evaluate_folder(plan, run).outcome, run)
     results = Results(wants_json=wants_json, quiet=False, strict=strict, all_assumptions=show_all)
-    outcome = evaluate_folder(plan, run).outcome
     if strict:
         from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  slow to import
 
@@ -64,13 +72,10 @@ def command(
     return results.finish()
 
 
-def _other_expectations(plan: Plan, run: Path, variant: str, scenario: Path | None) -> Plan:
+def _other_expectations(plan: Plan, wanted: Plan) -> Plan:
     """Return the plan of a recorded run, with the expectations replaced by the expectations of another
     variant or scenario file.
     """
-    file = scenario or (plan.file if plan.file.exists() else run / SOURCE)
-    (found,) = variants((f"{file}::{variant}",), ())
-    wanted = build(found)
     _check_same_tools(plan, wanted)
     if plan.real_ports:
         check_device_access(replace(wanted, actions=()), (plan.switch(plan.real_switches[0]).chassis,))
@@ -81,6 +86,8 @@ def _other_expectations(plan: Plan, run: Path, variant: str, scenario: Path | No
         variant=wanted.variant,
         role=wanted.role,
         expectations=wanted.expectations,
+        doubtful_warnings=wanted.doubtful_warnings,
+        accepted=wanted.accepted,
         assumptions=tuple(dict.fromkeys((*plan.assumptions, *added))),
     )
 

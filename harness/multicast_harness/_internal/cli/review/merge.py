@@ -215,6 +215,7 @@ def _as_data(merged: MergedResults, code: ExitCode) -> dict[str, Any]:
             "status": run.state,
             "exit_code": int(run.exit_code),
             "reason": run.result.reason,
+            "accepted": list(run.result.accepted),
             "assumptions": [assumption.as_data() for assumption in run.result.assumptions],
             "real_s": run.real_s,
             "folder": str(run.folder) if run.folder else None,

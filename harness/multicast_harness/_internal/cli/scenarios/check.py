@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import Iterator, Mapping
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 
 import click
@@ -13,15 +13,18 @@ import click
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.limit_locations import check_supported
 from multicast_harness._internal.engine.runner.program_checks import check_program_files
+from multicast_harness._internal.engine.runner.review.checks import preview
 from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError
-from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.build import build_variants
 from multicast_harness._internal.plan.relevance import omitted_assumptions, relevant_assumptions
 from multicast_harness._internal.plan.types.disconnections import DisconnectionKind
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.text.assumptions import block, counted
+from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles import loader as profiles
 from multicast_harness._internal.terminal import fit_terminal
+from multicast_harness._internal.verdict.acceptance import unaccepted
 from ..shared import common
 from ..shared.selection import find_scenario_files, warn
 
@@ -61,7 +64,7 @@ def command(paths: tuple[Path, ...], backend: str, wants_json: bool, show_all: b
     valid = []
     for file in found:
         try:
-            plans = _plans(file, backend)
+            plans = _plans(file, backend, warns=wants_json or not common.is_quiet())
         except ScenarioError as error:
             problems.extend(error.problems)
             continue
@@ -121,14 +124,14 @@ def _print_assumptions(plans: tuple[Plan, ...], *, show_all: bool) -> None:
         click.echo(fit_terminal(f"    {line}"))
 
 
-def _plans(file: Path, backend: str) -> tuple[Plan, ...]:
+def _plans(file: Path, backend: str, *, warns: bool) -> tuple[Plan, ...]:
     """Return the plans of all variants in a scenario file.
 
     Raises ScenarioError with the errors of all variants.
     """
-    plans = build_all(file)
+    built = build_variants(file)
     problems: list[Problem] = []
-    for plan in plans:
+    for _, plan in built:
         try:
             check_supported(plan, backends.create(backend))
             check_program_files(plan)
@@ -136,7 +139,15 @@ def _plans(file: Path, backend: str) -> tuple[Plan, ...]:
             problems.extend(error.problems)
     if problems:
         raise ScenarioError(tuple(problems))
-    return plans
+    return tuple(_with_predicted_warnings(variant, plan) if warns else plan for variant, plan in built)
+
+
+def _with_predicted_warnings(variant: LoadedVariant, plan: Plan) -> Plan:
+    """Add the warnings about a run that is too short for its expectations, or the reverse."""
+    review = preview(variant, plan)
+    doubts = [item for item in unaccepted(review.doubts, plan.accepted) if item not in plan.doubtful_warnings]
+    found = (Problem(file=Path(item.file), line=item.line, column=1, message=item.reason) for item in doubts)
+    return replace(plan, warnings=(*plan.warnings, *found, *review.warnings))
 
 
 def _profiles(file: Path, plans: tuple[Plan, ...]) -> Iterator[tuple[str, Profile]]:

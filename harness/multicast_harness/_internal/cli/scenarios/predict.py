@@ -14,6 +14,7 @@ from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.events import Finished, PhaseEntered, ignore
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.review.checks import reviewed_outcome
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from ..shared import common
@@ -61,7 +62,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     no_cache: bool = False,
 ) -> ExitCode:
     """Predict the selected variants."""
-    chosen = plans(variants(files, names), Overrides(seed=seed, speed=speed))
+    selected = variants(files, names)
+    chosen = plans(selected, Overrides(seed=seed, speed=speed))
     quiet = common.is_quiet()
     if not quiet:
         warn(chosen)
@@ -69,10 +71,11 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     def run(number: int) -> Outcome:
         plan, listen = chosen[number], line.listen if os.getpid() == own else ignore
         if folder is None:
-            return predict(plan, listen=listen, key=_key(plan)).outcome
+            return reviewed_outcome(predict(plan, listen=listen, key=_key(plan)), selected[number])
         from multicast_harness._internal.engine.runner.session import RunRequest, run_plan  # noqa: PLC0415  needed only with --folder
 
-        return run_plan(RunRequest(plan=plan, backend=backends.MODEL, parent=folder), listen, _key(plan))
+        request = RunRequest(plan=plan, backend=backends.MODEL, parent=folder, variant=selected[number])
+        return run_plan(request, listen, _key(plan))
 
     def answer(number: int) -> Outcome:
         return test_alternatives(run(number))

@@ -175,10 +175,11 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
         )
     captures = tuple(capture(text) for text in ports)
     ledger = RunBookkeeper(folder, durations, shard, compare=compare, strict=strict)
-    found = plans(variants(files, names), Overrides(seed=seed, speed=speed))
+    selected = {f"{variant.file}::{variant.name}": variant for variant in variants(files, names)}
+    found = plans(tuple(selected.values()), Overrides(seed=seed, speed=speed))
     if not found:
         return ExitCode.NOTHING
-    chosen = ledger.select_for_shard({f"{plan.file}::{plan.variant}": plan for plan in found}, backend)
+    chosen = ledger.select_for_shard(dict(zip(selected, found, strict=True)), backend)
     if not quiet:
         warn(chosen.values())
         if lab == backends.DEFAULT and real_switch is None:
@@ -212,6 +213,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
             allow_host_control=allow_host_control,
             retry=not no_retry,
             inspector=inspector_for(plan),
+            variant=selected[key],
         )
         for key, plan in chosen.items()
     }

@@ -97,7 +97,7 @@ class Results:
 
         A list of assumptions that was already printed is not repeated.
         """
-        assumptions = frozenset(outcome.assumptions)
+        assumptions = frozenset(outcomes.listed_assumptions(outcome))
         same_as = self._first_with.get(assumptions, "")
         if assumptions and not self._all_assumptions:
             self._first_with.setdefault(assumptions, outcome.plan.name)
@@ -144,7 +144,7 @@ class Results:
     def _print_hidden_assumptions(self) -> None:
         """Summarise the assumptions of the passing runs that were not printed because of quiet mode."""
         passed = (outcome for outcome in self._outcomes if outcome.exit_code is ExitCode.PASSED)
-        by_name = {outcome.plan.name: outcome.assumptions for outcome in passed}
+        by_name = {outcome.plan.name: outcome.open_assumptions for outcome in passed}
         for line in overview(by_name, show_all=self._all_assumptions):
             click.echo(line, err=True)
 

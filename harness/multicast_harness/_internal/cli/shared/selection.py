@@ -20,7 +20,11 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.loader import SUFFIX, LoadedVariant, examine, files
 from multicast_harness._internal.scenario.missing_files import describe_missing
-from multicast_harness._internal.scenario.ownership import describe_skipped_files, is_scenario_file
+from multicast_harness._internal.scenario.ownership import (
+    describe_misnamed_files,
+    describe_skipped_files,
+    is_scenario_file,
+)
 from multicast_harness._internal.scenario.source import closest
 from multicast_harness._internal.scenario.variant_path import split as split  # noqa: PLC0414  re-exported
 from .bundled import find_bundled_copy
@@ -146,6 +150,8 @@ def find_scenario_files(path: Path) -> Iterator[Path]:
     ours = tuple(file for file in found if is_scenario_file(file))
     if others := [file for file in found if file not in ours]:
         click.echo(describe_skipped_files(others), err=True)
+    for warning in describe_misnamed_files(path.rglob("*.[yY]*[lL]")):
+        click.echo(f"warning: {warning}", err=True)
     yield from ours
 
 

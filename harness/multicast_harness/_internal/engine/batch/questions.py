@@ -10,7 +10,7 @@ from typing import Generic, TypeVar
 from multicast_harness._internal.analysis.observations.model import Started
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.model import Plan
-from ..runner.predict import Prediction, predict
+from ..runner.predict import Prediction, predict_or_interrupt
 
 Wanted = TypeVar("Wanted")
 Extractor = Callable[[Prediction], Wanted]
@@ -35,9 +35,7 @@ class BatchResult(Generic[Wanted]):
 
 def answer(plan: Plan, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessError:
     """Predict a plan and return the extracted result or the error. Raises KeyboardInterrupt."""
-    found = predict(plan)
-    if found.outcome.interrupted:
-        raise KeyboardInterrupt
+    found = predict_or_interrupt(plan)
     if found.outcome.error is not None:
         return found.outcome.error
     started = found.records[0]

@@ -17,7 +17,7 @@ from multicast_harness._internal.plan.types.model import Cast, Plan
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 from ..runner.backends import MODEL
 from ..runner.outcome import Outcome
-from ..runner.predict import Prediction, predict
+from ..runner.predict import Prediction, predict_or_interrupt
 from ..runner.reseeding import MAX_SEEDS
 from .coordinator import Batch
 
@@ -52,9 +52,7 @@ def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
 
 def repetition_assumptions(plan: Plan, batch: Batch) -> tuple[Assumption, ...]:
     """Predict a plan, and return the assumptions that its repetitions add. Raises KeyboardInterrupt."""
-    outcome = predict(plan).outcome
-    if outcome.interrupted:
-        raise KeyboardInterrupt
+    outcome = predict_or_interrupt(plan).outcome
     known = set(outcome.assumptions)
     return tuple(item for item in with_repetitions(outcome, batch).assumptions if item not in known)
 

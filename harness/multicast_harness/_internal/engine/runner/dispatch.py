@@ -7,18 +7,23 @@ distinguish between labs and simulations.
 
 from __future__ import annotations
 
+from dataclasses import replace
+from functools import partial
+
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.plan.types.model import Plan
 from ..common.inspection import HostInspector
 from .backends import create
-from .events import Finished, Listener, ignore
+from .events import Event, Finished, Listener, ignore
 from .folder import DEFAULT_PARENT
 from .outcome import Outcome
 from .pool import Pool
 from .predict import predict
 from .real_switch import attach_real_switch
+from .review.conclusion import conclude
+from .review.controls import with_lab_controls
 from .session import RunRequest, preload, run_plan
 
 
@@ -34,6 +39,10 @@ class Runs:
         self._pool: Pool | None = None
         self._computed: dict[str, RunRequest] = {}
         self._ended: dict[str, Outcome] = {}
+        self._labs: dict[str, RunRequest] = {}
+        self._controls: dict[str, str] = {}
+        """Maps the key of each control lab to the key of its fix."""
+        self._is_closed = False
 
     def __enter__(self) -> Runs:
         return self
@@ -53,7 +62,8 @@ class Runs:
             self._computed[key] = request
             return
         if self._pool is None:
-            self._pool = Pool(jobs=self._jobs, listen=self._listen)
+            self._pool = Pool(jobs=self._jobs, listen=self._on_lab_event)
+        self._labs[key] = request
         self._pool.submit(key, request, alone=request.real_switch is not None)
 
     def wait(self, key: str) -> Outcome:
@@ -64,7 +74,47 @@ class Runs:
             return self._compute(key, self._computed.pop(key))
         if self._pool is None:
             raise KeyError(key)
-        return self._pool.wait(key)
+        outcome = self._pool.wait(key)
+        if key not in self._ended:
+            self._finish(key, self._with_lab_controls(key, outcome))
+        return self._ended[key]
+
+    def _on_lab_event(self, event: Event) -> None:
+        """Forward an event. A fix has not finished until its controls have, and shows their progress."""
+        if not isinstance(event, Finished):
+            self._listen(replace(event, key=self._controls.get(event.key, event.key)))
+        elif event.key not in self._controls and not event.outcome.review.open_controls:
+            self._finish(event.key, event.outcome)
+
+    def _finish(self, key: str, outcome: Outcome) -> None:
+        self._ended[key] = conclude(outcome)
+        self._listen(Finished(key=key, outcome=self._ended[key]))
+
+    def _with_lab_controls(self, key: str, outcome: Outcome) -> Outcome:
+        request = self._labs[key]
+        # A real switch keeps the configuration of the fix, and the user has ended a held lab with Ctrl-C.
+        if request.variant is None or request.real_switch is not None or request.hold:
+            return outcome
+        if self._is_closed:
+            return outcome.as_interrupted()
+        return with_lab_controls(request.variant, outcome, partial(self._run_control, key, outcome))
+
+    def _run_control(self, key: str, fix: Outcome, plan: Plan) -> Outcome:
+        """Run a control inside the run folder of its fix, where reports do not take it for a failed test."""
+        assert self._pool is not None
+        request = self._labs[key]
+        control = RunRequest(
+            plan=plan,
+            backend=request.backend,
+            parent=(fix.folder or request.parent) / "controls",
+            allow_programs=request.allow_programs,
+            allow_host_control=request.allow_host_control,
+            retry=request.retry,
+        )
+        control_key = f"{key} control {len(self._controls)}"
+        self._controls[control_key] = key
+        self._pool.submit(control_key, control)
+        return self._pool.wait(control_key)
 
     def _compute(self, key: str, request: RunRequest) -> Outcome:
         preload(request)
@@ -84,6 +134,7 @@ class Runs:
         for key, request in self._computed.items():
             self._ended[key] = Outcome(plan=request.plan, backend=request.backend, interrupted=True)
         self._computed.clear()
+        self._is_closed = True
         if self._pool is not None:
             self._pool.close()
 

@@ -21,6 +21,7 @@ from multicast_harness._internal.errors import (
     write_error,
 )
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.file_names import RUN_COPY
 from ..locks import try_lock
 from . import plan_file
 from .paths import relative_path
@@ -32,7 +33,7 @@ TEST_RESULT = "lab-result.json"
 LOG = "lab.log"
 PLAN = "plan.json"
 RECORDS = "run.jsonl"
-SOURCE = "scenario-as-run.yaml"
+SOURCE = RUN_COPY
 """The file name of the scenario's copy in a run folder.
 
 The name deliberately lacks the suffix of scenario files, so that the copy is not collected as a scenario.

@@ -7,7 +7,7 @@ does not run, print or evaluate anything.
 from __future__ import annotations
 
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -17,7 +17,9 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.verdict import decide
+from multicast_harness._internal.verdict.acceptance import Acceptance, unaccepted, used_entries
 from .program_checks import ALLOW_OPTION
+from .review.model import Review
 
 if TYPE_CHECKING:
     from multicast_harness._internal.analysis.comparison.model import Comparison
@@ -70,10 +72,38 @@ class Outcome:
     """The command-line options that are needed to repeat the run, such as ("--folder", "runs")."""
     strict: bool = False
     """Whether a passing run counts as unverified if the result depends on assumptions."""
+    review: Review = field(default_factory=Review)
+    """The controls of a fix, and the warnings about a pass."""
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
-        """Return the assumptions that could affect this result."""
+        """Return the assumptions that could affect this result, including accepted assumptions."""
+        return (*self.review.doubts, *self._assumptions_of_runs())
+
+    @property
+    def open_assumptions(self) -> tuple[Assumption, ...]:
+        """Return the assumptions that the scenario does not accept. They withhold a strict pass."""
+        return unaccepted(self.assumptions, self.plan.accepted)
+
+    @property
+    def accepted(self) -> tuple[Acceptance, ...]:
+        """Return the scenario's ``accept`` entries that apply to this result."""
+        return used_entries(self.assumptions, self.plan.accepted)
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """Return the warnings about the scenario and its run, except those that it accepts."""
+        planned = self.plan.doubtful_warnings
+        listed = {(doubt.line, doubt.reason) for doubt in planned}
+        others = [item for item in self.plan.warnings if (item.line, item.message) not in listed]
+        doubts = unaccepted((*planned, *self.review.doubts), self.plan.accepted)
+        return tuple(dict.fromkeys(map(str, (*doubts, *others, *self.review.warnings))))
+
+    def as_interrupted(self) -> Outcome:
+        """Return a copy without a verdict, for a run whose review was interrupted."""
+        return replace(self, verdicts=(), status=None, interrupted=True)
+
+    def _assumptions_of_runs(self) -> tuple[Assumption, ...]:
         if self.other is None:
             return result_assumptions(self.plan, self.verdicts)
         found = result_assumptions(self.plan, (*self.verdicts, *self.other.verdicts))
@@ -119,7 +149,7 @@ class Outcome:
         if self.comparison is not None and not self.comparison.passes:
             failures.append(self.comparison)
         # Without strict mode, a pass only claims that the scenario meets its expectations as it is written.
-        return decide(failures, self.assumptions if strict else ()).exit_code
+        return decide(failures, self.open_assumptions if strict else ()).exit_code
 
     @property
     def replay(self) -> str:

@@ -53,3 +53,11 @@ def predict(plan: Plan, *, backend: str = MODEL, listen: Listener = ignore, key:
     )
     broke = watch.run(Options(folder=Path()))
     return Prediction(outcome=watch.outcome(broke), records=tuple(memory.records))
+
+
+def predict_or_interrupt(plan: Plan) -> Prediction:
+    """Like ``predict``, but raise KeyboardInterrupt if the prediction is interrupted."""
+    prediction = predict(plan)
+    if prediction.outcome.interrupted:
+        raise KeyboardInterrupt
+    return prediction

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.loader import LoadedVariant
 from ..common.inspection import HostInspector
 from ..common.real_switch import RealSwitch
 from .folder import DEFAULT_PARENT
@@ -61,3 +62,5 @@ class RunRequest:
     """
     stall_log: int | None = None
     """The descriptor of the log of a ``ProcessorWatch``. The pool sets it for labs that run in real time."""
+    variant: LoadedVariant | None = None
+    """The user's scenario from which the plan was built. Without it, a pass is not reviewed."""

@@ -32,6 +32,8 @@ from .program_checks import check_allowed, check_program_files
 from .recorder import JUDGE_PHASE as JUDGE_PHASE  # noqa: PLC0414  re-exported
 from .recorder import RunMonitor
 from .request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
+from .review.checks import with_review
+from .review.conclusion import conclude
 from .scenario_copy import scenario_copy
 from .transcripts import Transcripts
 
@@ -67,13 +69,15 @@ def preload(request: RunRequest) -> None:
     if request.compare:
         backends.preload(request.compare)
         import_module("multicast_harness._internal.engine.runner.reseeding")
+    if request.compare or request.variant is not None:
+        backends.preload(MODEL)
         if request.plan.tools:
             import_module("multicast_harness._internal.engine.model.probes")
 
 
 def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> Outcome:
     """Run a plan in the current process. Errors and KeyboardInterrupt are reported in the outcome."""
-    return _run_plan(request, listen, key)[0]
+    return conclude(_run_plan(request, listen, key)[0])
 
 
 def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
@@ -85,7 +89,7 @@ def _run_plan(request: RunRequest, listen: Listener, key: str) -> _Run:
         return Outcome(plan=request.plan, backend=request.backend, virtual=backend.virtual, error=error), ()
     try:
         outcome, records = _carry_out(request, backend, folder, listen, key)
-        return _compared(request, outcome, records), records
+        return with_review(_compared(request, outcome, records), records, request.variant), records
     finally:
         folder.release()
 
@@ -131,7 +135,8 @@ def execute_run(
 
     The run folder is always complete when this function returns.
     """
-    return _compared(request, *_carry_out(request, backend, folder, listen, key))
+    outcome, records = _carry_out(request, backend, folder, listen, key)
+    return with_review(_compared(request, outcome, records), records, request.variant)
 
 
 def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) -> Outcome:
@@ -141,7 +146,8 @@ def _compared(request: RunRequest, outcome: Outcome, records: Sequence[Record]) 
     if features and create(request.compare).virtual and not request.compare_leads:
         remark = f"not compared with {request.compare}, which cannot evaluate {' or '.join(features)}"
         return replace(outcome, remarks=(*outcome.remarks, remark))
-    other, others = _run_plan(replace(request, backend=request.compare, captures=(), compare=""), ignore, "")
+    second = replace(request, backend=request.compare, captures=(), compare="", variant=None)
+    other, others = _run_plan(second, ignore, "")
     comparison = None
     if other.status is not None:
         from .reseeding import compare_with_reseeding  # noqa: PLC0415  only needed for comparisons

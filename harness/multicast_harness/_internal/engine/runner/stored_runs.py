@@ -23,6 +23,7 @@ from . import backends, plan_file
 from .folder import PLAN, RECORDS, TEST_RESULT, TESTS_FOLDER, check_folder
 from .outcome import Outcome
 from .recorder import impairments
+from .review.conclusion import with_stored_review
 from .sensitivity import with_stored_sensitivity
 
 _COMPLETE = "complete"
@@ -56,7 +57,7 @@ def load(folder: Path) -> StoredRun:
     found = evaluate_folder(plan_file.load(folder / PLAN), folder)
     last = found.records[-1] if found.records else None
     if isinstance(last, Ended) and last.status == _COMPLETE:
-        return found
+        return replace(found, outcome=with_stored_review(found.outcome, folder))
     if isinstance(last, Ended) and last.status == _BROKEN:
         ended = replace(found.outcome, error=LabError(last.detail))
     else:

@@ -83,7 +83,9 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
     name = plan.name
     state = _state(outcome, skipped=skipped)
     margins = dict.fromkeys(note for verdict in outcome.verdicts for note in verdict.notes)
-    notes = tuple(note for note in (*margins, outcome.impairments, *outcome.remarks) if note)
+    accepted = tuple(map(str, outcome.accepted))
+    reviewed = (*map(str, outcome.review.warnings), *accepted)
+    notes = tuple(note for note in (*margins, outcome.impairments, *outcome.remarks, *reviewed) if note)
     if state == _PASSED:
         return Result(
             name=name,
@@ -91,7 +93,8 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
             backend=outcome.backend,
             state=state,
             notes=notes,
-            assumptions=outcome.assumptions,
+            accepted=accepted,
+            assumptions=outcome.open_assumptions,
         )
     wrong = [verdict for verdict in outcome.verdicts if verdict.status is not Status.PASSED]
     return Result(
@@ -104,7 +107,8 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
         notes=notes,
         again=outcome.replay,
         whole=shlex.join(("mcast", "report", str(outcome.folder))) if outcome.folder else "",
-        assumptions=outcome.assumptions,
+        accepted=accepted,
+        assumptions=outcome.open_assumptions,
     )
 
 
@@ -183,7 +187,7 @@ def _reason(outcome: Outcome, wrong: Sequence[Verdict]) -> str:
         first = next((verdict for verdict in wrong if verdict.status is Status.FAILED), wrong[0])
         return verdict_summary(first)
     if outcome.exit_code is ExitCode.UNVERIFIED:
-        return f"the run passed but depends on {counted(outcome.assumptions)}"
+        return f"the run passed but depends on {counted(outcome.open_assumptions)}"
     if outcome.other is not None and outcome.other.error is not None:
         return f"could not be compared with {outcome.other.backend}: {_reason(outcome.other, ())}"
     if outcome.comparison is not None:

@@ -27,7 +27,7 @@ from ..results import Result
 from ..summary import Summary
 from ..timeline.builder import build_timeline
 from ..timeline.model import RunTimeline
-from ..timeline.opening import FIND_FIX
+from ..timeline.opening import FIND_FIX, with_review_findings
 from .assumptions import anonymized, for_customer
 from .chart import Section
 from .customer import Advice, customer_page
@@ -182,6 +182,7 @@ def _timeline_and_network(
     outcome = run.outcome
     error = str(outcome.error) if outcome.error else "the run was interrupted" if outcome.interrupted else ""
     story = build_timeline(outcome.plan, run.records, outcome.verdicts, remarks=notes, error=error)
+    story = with_review_findings(story, outcome)
     summary = story.summary
     if summary and summary.action == FIND_FIX and suggest and (advised := suggest(outcome)):
         advice, fixed = advised

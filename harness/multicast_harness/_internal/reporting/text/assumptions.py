@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
 from multicast_harness._internal.text import count
+from multicast_harness._internal.verdict.acceptance import Acceptance
 
 _INDENT = "    "
 
@@ -62,6 +64,17 @@ def overview(
         yield f"{len(affected)} of {len(results)} results depend on assumptions:"
         most_frequent_first = (assumption for assumption, _ in frequency.most_common())
         yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first, limit=limit))
+
+
+def accept_hint(assumptions: Iterable[Assumption]) -> list[str]:
+    """Return the lines that show the narrowest ``accept`` entries. They must be printed without wrapping."""
+    import yaml  # noqa: PLC0415  needed only after a strict failure
+
+    lines = ["after a review, add this to the scenario or variant, and replace REASON:", "accept:"]
+    for entry in dict.fromkeys(Acceptance.narrowest(assumption, "REASON") for assumption in assumptions):
+        text = yaml.safe_dump(entry.as_data(), default_flow_style=True, sort_keys=False, width=math.inf)
+        lines.append(f"  - {text.strip()}")
+    return lines
 
 
 def from_data(data: Iterable[Mapping[str, Any]]) -> tuple[Assumption, ...]:

@@ -34,6 +34,7 @@ def as_json(plan: Plan, verdicts: tuple[Verdict, ...]) -> dict[str, Any]:
         "role": plan.role,
         "seed": plan.seed,
         "speed": plan.speed,
+        "duration_s": plan.duration_s,
         "status": overall(verdicts).value,
         "expectations": [_verdict(verdict) for verdict in verdicts],
         "assumptions": [assumption.as_data() for assumption in result_assumptions(plan, verdicts)],

@@ -6,12 +6,14 @@ The command line and the pytest plugin both use this module, so that their outpu
 from __future__ import annotations
 
 import shlex
+from dataclasses import asdict
 from typing import Any
 
+from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.plan.relevance import omitted_assumptions
-from .assumptions import block, counted
+from .assumptions import accept_hint, block, counted
 from .data import as_json
 from .terminal import NOT_COMPARED, Compared, render, summary_line
 
@@ -23,6 +25,7 @@ def text(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, width
     """
     if outcome.error is not None or outcome.interrupted:
         return _without_verdicts(outcome)
+    is_unverified = outcome.exit_code is ExitCode.UNVERIFIED
     return render(
         outcome.plan,
         outcome.verdicts,
@@ -34,8 +37,9 @@ def text(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, width
         impairments=outcome.impairments,
         remarks=outcome.remarks,
         compared=_compared(outcome),
-        assumptions=_assumption_lines(outcome, show_all=all_assumptions),
-        unverified=outcome.exit_code is ExitCode.UNVERIFIED,
+        assumptions=[*_review_lines(outcome), *_assumption_lines(outcome, show_all=all_assumptions)],
+        unverified=is_unverified,
+        hint=accept_hint(outcome.open_assumptions) if is_unverified else (),
         width=width,
     ).rstrip("\n")
 
@@ -52,14 +56,31 @@ def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_
     compared = _compared(outcome)
     assumptions = _assumption_lines(outcome, show_all=all_assumptions)
     if same_as:
-        assumptions = [f"this result depends on the same {counted(outcome.assumptions)} as {same_as}"]
+        assumptions = [f"this result depends on the same {counted(listed_assumptions(outcome))} as {same_as}"]
     notes = dict.fromkeys(note for verdict in outcome.verdicts for note in verdict.notes)
-    below = (*notes, *assumptions, *outcome.remarks, *compared.lines)
+    below = (*notes, *_review_lines(outcome), *assumptions, *outcome.remarks, *compared.lines)
     return "\n".join((summary + compared.phrase, *(f"    {remark}" for remark in below)))
 
 
+def listed_assumptions(outcome: Outcome) -> tuple[Assumption, ...]:
+    """Return the assumptions that are neither accepted nor printed as warnings."""
+    return tuple(item for item in outcome.open_assumptions if item not in outcome.review.doubts)
+
+
+def run_warnings(outcome: Outcome) -> list[str]:
+    """Return the warnings that a run has added to those of its plan, which commands print before the run."""
+    doubts = [item for item in outcome.open_assumptions if item in outcome.review.doubts]
+    if outcome.exit_code is not ExitCode.UNVERIFIED:  # an unverified result must state all of its reasons
+        doubts = [item for item in doubts if item not in outcome.plan.doubtful_warnings]
+    return [f"warning: {warning}" for warning in (*doubts, *outcome.review.warnings)]
+
+
+def _review_lines(outcome: Outcome) -> list[str]:
+    return [*run_warnings(outcome), *map(str, outcome.accepted)]
+
+
 def _assumption_lines(outcome: Outcome, *, show_all: bool) -> list[str]:
-    return block(outcome.assumptions, show_all=show_all, omitted=omitted_assumptions(outcome.plan))
+    return block(listed_assumptions(outcome), show_all=show_all, omitted=omitted_assumptions(outcome.plan))
 
 
 def _compared(outcome: Outcome) -> Compared:
@@ -94,6 +115,9 @@ def data(outcome: Outcome) -> dict[str, Any]:
         "remarks": list(outcome.remarks),
         "retries": outcome.retries,
         "assumptions": [assumption.as_data() for assumption in outcome.assumptions],
+        "accepted": [entry.as_data() for entry in outcome.accepted],
+        "warnings": list(outcome.warnings),
+        "controls": [asdict(control) for control in outcome.review.controls],
         "unverified": outcome.is_unverified,
         "replay": outcome.replay,
         **({} if outcome.other is None else _compared_data(outcome, outcome.other)),

@@ -55,13 +55,15 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
     assumptions: Sequence[str] = (),
     unverified: bool = False,
     width: int | None = None,
+    hint: Sequence[str] = (),
 ) -> str:
     """Return the terminal report of a run, without a trailing newline.
 
     ``impairments`` describes the drops and delays that the host machine caused. ``remarks`` are sentences
     about the whole run that must always be shown. ``compared`` is the comparison with another backend.
     ``assumptions`` contains the formatted list of assumptions. If ``unverified`` is true, a passing run is
-    shown as unverified instead of PASSED. Everything except matrices and the footer is wrapped to ``width``.
+    shown as unverified instead of PASSED. Everything except matrices, the ``hint`` and the footer is wrapped
+    to ``width``.
     """
     painter = Painter(on=colour)
     summary = summary_line(
@@ -76,6 +78,7 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
     below += [f"{_INDENT}note: {_one_line(note)}" for note in (*notes, impairments, *remarks) if note]
     below += [f"{_INDENT}{line}" for line in compared.lines]
     lines += wrap_lines(below, width)
+    lines += [f"{_INDENT}{line}" for line in hint]
     if overall(verdicts) is not Status.PASSED or not compared.passes or unverified:
         folders = tuple(folder for folder in (run_folder, compared.folder) if folder is not None)
         lines += _footer(plan, folders, replay)
@@ -91,12 +94,18 @@ def summary_line(
     backend: str = "",
     unverified: bool = False,
 ) -> str:
-    """Return one line for a run: ``lost::as-shipped [netns seed=7]  PASSED  3 expectations in 0.4 s``."""
+    """Return one line for a run, with its status and both its real and its simulated duration."""
     status = overall(verdicts)
     how = " ".join((*((backend,) if backend else ()), f"seed={plan.seed}"))
     painter = Painter(on=colour)
     word = painter.unverified() if unverified else painter.status(status)
-    return f"{plan.name} [{how}]  {word}  {_count(verdicts, status)} in {format_elapsed(real_s)}"
+    times = f"{format_elapsed(real_s)} ({simulated_time(plan)})"
+    return f"{plan.name} [{how}]  {word}  {_count(verdicts, status)} in {times}"
+
+
+def simulated_time(plan: Plan) -> str:
+    """State how much scenario time a run covers, for example as ``300 s simulated``."""
+    return f"{round(plan.duration_s, 3):.10g} s simulated"
 
 
 def _count(verdicts: tuple[Verdict, ...], status: Status) -> str:

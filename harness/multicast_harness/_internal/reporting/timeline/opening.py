@@ -7,7 +7,9 @@ from dataclasses import replace
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.engine.model.limits import refusals
+from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.verdict.acceptance import unaccepted
 from ..summary import Summary
 from .model import RunTimeline
 from .sentences import as_sentence, join_sentences
@@ -42,6 +44,20 @@ def with_opening(story: RunTimeline, history: History) -> RunTimeline:
         action=_action(story, history.plan, is_faulty=bool(outage or story.loss)),
     )
     return replace(story, summary=summary)
+
+
+def with_review_findings(story: RunTimeline, outcome: Outcome) -> RunTimeline:
+    """Add the doubts about a pass to its timeline. The action then concerns the scenario."""
+    doubts = unaccepted(outcome.review.doubts, outcome.plan.accepted)
+    story = replace(story, assumptions=(*doubts, *unaccepted(story.assumptions, outcome.plan.accepted)))
+    if story.summary is None:
+        return story
+    action = story.summary.action
+    if outcome.review.refutes_fix:
+        action = "Correct the expectations of the fix, and repeat the run."
+    elif doubts and story.role != "fault":
+        action = f"Review the scenario: {doubts[0].reason}."
+    return replace(story, summary=replace(story.summary, action=action))
 
 
 def summary_of(story: RunTimeline) -> Summary:

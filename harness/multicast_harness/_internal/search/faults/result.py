@@ -16,6 +16,7 @@ from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.text import count
 from multicast_harness._internal.verdict import decide
+from multicast_harness._internal.verdict.acceptance import Acceptance, unaccepted
 from .schedule import Schedule, Trial, timeline
 from .space import KINDS, FaultSpace
 
@@ -68,6 +69,8 @@ class SearchResult:
     strict: bool = False
     """Whether a pass counts as unverified if it depends on assumptions."""
     assumptions: tuple[Assumption, ...] = field(default=(), repr=False)
+    accepted: tuple[Acceptance, ...] = field(default=(), repr=False)
+    """The ``accept`` entries of the scenario."""
 
     def add(self, trial: Trial) -> None:
         """Record a run, except a conclusive run during the shrinking."""
@@ -89,7 +92,7 @@ class SearchResult:
         if not self.passed or self._is_mostly_skipped:
             doubts.append("too few schedules ran")
         if self.strict:
-            doubts += self.assumptions
+            doubts += unaccepted(self.assumptions, self.accepted)
         return decide(failures, doubts).exit_code
 
     @property

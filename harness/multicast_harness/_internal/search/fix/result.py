@@ -12,6 +12,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.verdict import decide
+from multicast_harness._internal.verdict.acceptance import unaccepted
 from .search import SearchResult
 from .verification import Verification, verify
 
@@ -110,7 +111,7 @@ class FixResult:
         if self.proof is not None and self.proof.verification.is_refuted:
             doubts.append(self.proof.verification)
         if strict:
-            doubts += self.all_assumptions
+            doubts += unaccepted(self.all_assumptions, self.plan.accepted)
         if strict and self.found is not None:
             doubts += self._unconfirmed
         return decide(failures, doubts).exit_code

@@ -56,10 +56,13 @@ def _case(run: RunResult) -> ET.Element:
         name=_legal(name + run.suffix),
         time=_seconds([run.real_s]),
     )
-    if assumptions := run.result.assumptions:
+    assumptions = run.result.assumptions
+    if assumptions or run.result.accepted:
         properties = ET.SubElement(case, "properties")
         for assumption in assumptions:
             ET.SubElement(properties, "property", name="assumption", value=_legal(str(assumption)))
+        for entry in run.result.accepted:
+            ET.SubElement(properties, "property", name="accepted", value=_legal(entry))
     if (tag := _ELEMENTS.get(run.result.state)) is not None:
         element = ET.SubElement(case, tag, message=_legal(run.result.reason))
         element.text = _legal(run.text or run.result.reason)

@@ -1,0 +1,86 @@
+"""Apply a review to the outcome of a run, and keep it in the run folder for later evaluations."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict, replace
+from pathlib import Path
+
+from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.errors import Problem, ScenarioError, write_error
+from multicast_harness._internal.files import write_atomically
+from ..outcome import Outcome
+from .model import Control, ControlState, Review
+
+FILE = "review.json"
+
+
+def conclude(outcome: Outcome) -> Outcome:
+    """Store the review of a run in its folders, and return the outcome to which the review leads."""
+    review = outcome.review
+    if review == Review():
+        return outcome
+    data = {**asdict(review), "doubts": [doubt.as_data() for doubt in review.doubts]}
+    for run in (outcome, outcome.other):
+        if run is not None and run.folder is not None:
+            try:
+                write_atomically(run.folder / FILE, json.dumps(data, default=str))
+            except OSError as error:
+                return replace(outcome, status=None, error=write_error(run.folder / FILE, error))
+    return apply_review(outcome)
+
+
+def with_stored_review(outcome: Outcome, folder: Path) -> Outcome:
+    """Apply the review in a run folder, if it has one. Raises ScenarioError if the review is damaged."""
+    file = folder / FILE
+    if not file.exists():
+        return outcome
+    try:
+        data = json.loads(file.read_text(encoding="utf-8"))
+        review = Review(
+            controls=tuple(
+                Control(**{**item, "state": ControlState(item["state"])}) for item in data["controls"]
+            ),
+            doubts=tuple(map(Assumption.from_data, data["doubts"])),
+            warnings=tuple(Problem(**{**item, "file": Path(item["file"])}) for item in data["warnings"]),
+        )
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        problem = Problem(file=file, line=1, column=1, message=f"not a valid review: {error}")
+        raise ScenarioError((problem,)) from error
+    return apply_review(replace(outcome, review=review))
+
+
+def apply_review(outcome: Outcome) -> Outcome:
+    """Fail a fix that its controls refute, and add a doubt for each control that has no result."""
+    review = outcome.review
+    if outcome.status is not Status.PASSED:
+        return outcome
+    doubts = list(review.doubts)
+    for control in review.open_controls:
+        reason = (
+            f"it is unknown whether {control.fault} would violate the expectations of the fix "
+            f"{outcome.plan.variant}: {control.reason}"
+        )
+        code = AssumptionCode.UNEVALUATED_CONTROL
+        doubts.append(code.assumption(file=str(outcome.plan.file), reason=reason, fault=control.fault))
+    outcome = replace(outcome, review=replace(review, doubts=tuple(doubts)))
+    return _fail_fix(outcome) if review.refutes_fix else outcome
+
+
+def _fail_fix(outcome: Outcome) -> Outcome:
+    """Fail the expectation that ends last, so that every kind of report shows the failed control."""
+    controls = outcome.review.controls
+    last = max(outcome.verdicts, key=lambda verdict: end_time_s(verdict.expectation))
+    failed = replace(
+        last,
+        status=Status.FAILED,
+        conclusion="The fix is not tested, because its expectations also hold without it.",
+        cause=" ".join(control.reason for control in controls),
+        expected="a fault variant violates at least one expectation of the fix",
+        got=f"all expectations hold for {listed(control.fault for control in controls)}",
+    )
+    verdicts = tuple(failed if verdict is last else verdict for verdict in outcome.verdicts)
+    return replace(outcome, verdicts=verdicts, status=Status.FAILED)

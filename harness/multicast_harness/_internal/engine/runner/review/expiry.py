@@ -1,0 +1,178 @@
+"""Find open-ended expectations that pass only because the run ends before a membership expires.
+
+A missing querier is harmless on many switches, and a running querier does not help a host that drops its
+queries. The model therefore continues the run past the switches' timers, and shows whether delivery stops.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.analysis.observations.switch_log import protocol_of
+from multicast_harness._internal.analysis.verdicts.coverage import evaluated_until_s
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.net.protocols.effects import Unregistered
+from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.controls import with_duration
+from multicast_harness._internal.plan.types.model import (
+    UNBOUNDED,
+    Cast,
+    Expectation,
+    ExpectDelivery,
+    ExpectHeal,
+    ExpectMatrix,
+    ExpectReport,
+    ExpectSilence,
+    Plan,
+)
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.model import VariantRole
+from ..predict import Prediction, predict_or_interrupt
+
+_MARGIN_S = 60.0
+"""The time for which the run continues after the timers. It allows for delayed reports and a visible loss."""
+_MIN_PERIOD_S = 1.0
+"""The shortest send interval in the continued run. A higher rate would only cost CPU time."""
+
+
+def may_expire_later(variant: LoadedVariant, plan: Plan) -> bool:
+    """Return whether an open-ended expectation ends before the timers of the switches have run out once."""
+    if variant.role is VariantRole.FAULT:  # it does not claim that the network works
+        return False
+    return bool(_open_ended(variant, plan)) and plan.duration_s < _timers_end_s(plan)
+
+
+def find_late_expiry(variant: LoadedVariant, history: History) -> Iterator[Assumption]:
+    """Yield an assumption if an expectation would fail in a longer run. Raises KeyboardInterrupt."""
+    plan = history.plan
+    if not may_expire_later(variant, plan):
+        return
+    switches = [
+        item.name for item in plan.switches if history.switches.tables_at(item.name, plan.duration_s).groups
+    ]
+    if not switches:
+        return
+    indexes = _open_ended(variant, plan)
+    until_s = float(round(_timers_end_s(plan) + _MARGIN_S))
+    longer = _predict_longer(variant, plan, indexes, until_s)
+    if longer is None:
+        expectation, switch = plan.expectations[indexes[0]], _unqueried_switch(history, switches)
+        event = f"the memberships on {switch} expire for lack of a querier"
+    else:
+        failed = (verdict for verdict in longer.outcome.verdicts if verdict.status is Status.FAILED)
+        verdict, expiry = next(failed, None), _first_expiry(longer, plan.duration_s)
+        if verdict is None or expiry is None:
+            return
+        expectation, switch = verdict.expectation, expiry.switch
+        entry = "membership" if expiry.table == "member" else "router port"
+        event = f"a {entry} on {switch} expires at {format_time(expiry.at_s)}"
+    if switch:
+        reason = (
+            f"this expectation passes only because the run ends at {format_time(plan.duration_s)}, before "
+            f'{event}; set "duration: {until_s:.0f}s", or limit the expectation with "until"'
+        )
+        yield AssumptionCode.EXPIRY_AFTER_END.assumption(
+            file=str(expectation.where.file), line=expectation.where.line, reason=reason, switch=switch
+        )
+
+
+def _timers_end_s(plan: Plan) -> float:
+    """Return the time by which the last change has outlasted every timer, or 0 without snooping."""
+    configurations = [config for _, config in snooping_configurations(plan) if config.snooping]
+    if not configurations:
+        return 0.0
+    longest_s = max(max(item.membership_interval_s, item.router_port_interval_s) for item in configurations)
+    changes_s = [*(action.at_s for action in plan.actions), *(tool.start_s for tool in plan.tools)]
+    return max(changes_s, default=0.0) + longest_s
+
+
+def _open_ended(variant: LoadedVariant, plan: Plan) -> list[int]:
+    """Return the indexes of the expectations that demand multicast for as long as the run lasts."""
+    indexes = []
+    for index, written in enumerate(variant.scenario.expect):
+        expectation = plan.expectations[index]
+        is_open = getattr(written, "until", None) is None
+        if (
+            is_open
+            and _demands_multicast(plan, expectation)
+            and evaluated_until_s(plan, expectation) >= plan.duration_s
+        ):
+            indexes.append(index)
+    return indexes
+
+
+def _demands_multicast(plan: Plan, expectation: Expectation) -> bool:
+    match expectation:
+        case ExpectReport(cast=Cast.MULTICAST.value, loss=(least, most)):
+            return least == 0 and most < 1
+        case ExpectDelivery():
+            is_demand = expectation.loss_at_least == 0 and expectation.loss_at_most < 1
+        case ExpectSilence():
+            is_demand = expectation.at_most_s < UNBOUNDED
+        case ExpectMatrix() | ExpectHeal():
+            is_demand = True
+        case _:
+            return False
+    return is_demand and plan.stream(expectation.subject.streams[0]).cast is Cast.MULTICAST
+
+
+def _predict_longer(
+    variant: LoadedVariant, plan: Plan, indexes: list[int], until_s: float
+) -> Prediction | None:
+    """Predict the selected expectations for the time after the run. Return None if the model cannot."""
+    try:
+        longer = build(with_duration(variant, until_s))
+    except ScenarioError:
+        return None
+    streams = tuple(replace(item, period_s=max(item.period_s, _MIN_PERIOD_S)) for item in longer.streams)
+    expectations = tuple(_after(longer.expectations[index], plan.duration_s) for index in indexes)
+    prediction = predict_or_interrupt(
+        replace(longer, seed=plan.seed, streams=streams, expectations=expectations)
+    )
+    return prediction if prediction.outcome.error is None else None
+
+
+def _after(expectation: Expectation, from_s: float) -> Expectation:
+    """Restrict an expectation to the continued part of the run, in which the streams can be slower."""
+    if isinstance(expectation, ExpectSilence):
+        expectation = replace(expectation, at_least_s=0.0, at_most_s=expectation.at_most_s + _MIN_PERIOD_S)
+    if isinstance(expectation, ExpectDelivery | ExpectMatrix):
+        expectation = replace(expectation, duplicates=None)
+    if isinstance(expectation, ExpectDelivery | ExpectMatrix | ExpectHeal | ExpectSilence):
+        return replace(expectation, subject=replace(expectation.subject, from_s=from_s))
+    return expectation
+
+
+def _first_expiry(prediction: Prediction, after_s: float) -> TableUpdate | None:
+    """Return the first membership that a switch removes after a time, or else the first router port."""
+    updates = (record for record in prediction.records if isinstance(record, TableUpdate))
+    removed = [
+        item for item in updates if item.at_s >= after_s and not item.present and item.table != "querier"
+    ]
+    return min(removed, key=lambda item: (item.table != "member", item.at_s), default=None)
+
+
+def _unqueried_switch(history: History, switches: list[str]) -> str:
+    """Return a switch that drops expired groups and knows of no querier, or "".
+
+    This is the evidence that remains for a network that only a lab can evaluate.
+    """
+    end_s = history.plan.duration_s
+    for switch in switches:
+        for protocol in map(protocol_of, history.switches.tables_at(switch, end_s).groups):
+            tables = history.switches.tables_at(switch, end_s, protocol)
+            is_filtering = tables.mode is not None and tables.mode.unregistered != Unregistered.FLOOD.value
+            events = history.switches.until(switch, end_s)
+            was_queried = any(
+                isinstance(item, Igmp) and item.port and item.what == "query" for item in events
+            )
+            if is_filtering and not (tables.querier or tables.router_ports or was_queried):
+                return switch
+    return ""

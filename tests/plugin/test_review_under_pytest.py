@@ -1,0 +1,47 @@
+"""pytest applies the controls of fixes, and prints warnings in its summary."""
+
+import pytest
+from multicast_harness import run_scenario
+
+from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, fix, write_scenario
+
+MODEL = ("--harness-backend", "model", "-W", "error")
+
+
+@pytest.mark.parametrize(
+    "options", [(), pytest.param(("-n", "2"), marks=pytest.mark.slow)], ids=["plain", "xdist"]
+)
+def test_summary_lists_warnings_and_a_selected_fix_gets_its_control(pytester, options):
+    write_scenario(pytester.path, variants={"broken": FAULT, "fixed": fix(duration="20s")})
+    write_scenario(pytester.path, "short.scenario.yaml", expect=[DELIVERS])
+    write_scenario(pytester.path, "forgotten.yaml", expect=[DELIVERS])
+    write_scenario(pytester.path, "for-a-fixture.yaml")
+    pytester.makefile(".yaml", unrelated="network: {}\nexpect: []")
+    result = pytester.runpytest(*MODEL, "-m", "not fault", "-v", *options)
+    result.assert_outcomes(passed=1, failed=1, warnings=0)
+    result.stdout.fnmatch_lines(
+        ["*PASSED (11 s simulated)*", "*= scenario warnings =*", "forgotten.yaml: *", "short.scenario.yaml:*"]
+    )
+    result.stdout.no_re_match_line(".*(for-a-fixture|unrelated)")
+
+
+def test_misnamed_file_is_reported_if_nothing_else_is_collected(pytester):
+    write_scenario(pytester.path, "forgotten.yml", expect=[DELIVERS])
+    pytester.runpytest(*MODEL).stdout.fnmatch_lines(["forgotten.yml: *"])
+
+
+def test_copy_in_a_run_folder_is_not_reported(pytester):
+    path = write_scenario(pytester.path, expect=[STOPS])
+    run_scenario(path, backend="model", folder=pytester.path / "runs")
+    result = pytester.runpytest(*MODEL)
+    result.assert_outcomes(passed=1)
+    result.stdout.no_fnmatch_line("*scenario warnings*")
+
+
+@pytest.mark.slow
+def test_strict_mode_fails_a_warning_until_it_is_accepted(pytester):
+    accepted = {"accept": [{"code": "expiry-after-end", "why": "a smoke test"}]}
+    write_scenario(pytester.path, expect=[DELIVERS], variants={"plain": {}, "reviewed": accepted})
+    result = pytester.runpytest(*MODEL, "--harness-strict", "--junitxml=report.xml")
+    result.assert_outcomes(passed=1, failed=1)
+    assert "a smoke test" in (pytester.path / "report.xml").read_text()
