@@ -5,6 +5,7 @@ from multicast_harness import run_scenario
 
 from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, fix, write_scenario
 
+pytest_plugins = ("pytester",)
 MODEL = ("--harness-backend", "model", "-W", "error")
 
 

@@ -94,4 +94,4 @@ def test_stored_and_merged_results_keep_accepted_entries(tmp_path, monkeypatch):
     (folder,) = stored_runs.folders(tmp_path / "runs")
     assert [entry.as_data() for entry in stored_runs.load(folder).outcome.accepted] == [ANY_PROFILE_VALUE]
     assert execute(["report", "merge", "runs", "--strict"]) == ExitCode.PASSED
-    assert "measured" in (tmp_path / "junit.xml").read_text()
+    assert "measured" in (tmp_path / "runs/junit.xml").read_text()

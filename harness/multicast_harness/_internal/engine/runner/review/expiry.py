@@ -19,6 +19,7 @@ from multicast_harness._internal.analysis.verdicts.races.random_outcomes import 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.effects import Unregistered
+from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.controls import with_duration
 from multicast_harness._internal.plan.types.model import (
@@ -160,19 +161,19 @@ def _first_expiry(prediction: Prediction, after_s: float) -> TableUpdate | None:
 
 
 def _unqueried_switch(history: History, switches: list[str]) -> str:
-    """Return a switch that drops expired groups and knows of no querier, or "".
+    """Return a switch that drops expired groups and has seen no query, or "".
 
     This is the evidence that remains for a network that only a lab can evaluate.
     """
     end_s = history.plan.duration_s
-    for switch in switches:
-        for protocol in map(protocol_of, history.switches.tables_at(switch, end_s).groups):
-            tables = history.switches.tables_at(switch, end_s, protocol)
-            is_filtering = tables.mode is not None and tables.mode.unregistered != Unregistered.FLOOD.value
-            events = history.switches.until(switch, end_s)
-            was_queried = any(
-                isinstance(item, Igmp) and item.port and item.what == "query" for item in events
-            )
-            if is_filtering and not (tables.querier or tables.router_ports or was_queried):
-                return switch
+    for switch, config in snooping_configurations(history.plan):
+        floods = config.unregistered is Unregistered.FLOOD or config.flood_until is not FloodUntil.NEVER
+        if switch not in switches or floods or not config.snooping:
+            continue
+        protocol = config.dialect.name.lower()
+        tables = history.switches.tables_at(switch, end_s, protocol)
+        messages = (item for item in history.switches.until(switch, end_s) if isinstance(item, Igmp))
+        was_queried = any((item.what, item.protocol) == ("query", protocol) for item in messages)
+        if protocol in map(protocol_of, tables.groups) and not was_queried:
+            return switch
     return ""
