@@ -1,12 +1,14 @@
 """Compare the model's outages after link and switch failures with real STP, RSTP and LACP in virtual time.
 
-python -m benchmarks.agreement.failover_times [--seeds 0-99] [--jobs 2] [--folder FOLDER]
+python -m benchmarks.agreement.failover_times [--seeds 0-129] [--jobs 2] [--folder FOLDER]
 
 Each seed determines a network, its timers, one failure and the recovery from it. The model runs one variant,
 and a lab runs another in which the protocols are real: STP on Linux bridges, RSTP on Open vSwitch, or a bond
 that a host creates with its own commands. The benchmark compares how long datagrams are lost after the
 failure and after the recovery. For a spanning tree, it compares every pair of nodes. For a bond, it compares
 the longest outage of any pair, because the choice of a member link depends on the hash.
+
+From seed 100 on, each STP switch has different timers, and the failure can also be that of a host's link.
 
 The exit code is 1 if a case disagrees. FOLDER keeps the scenarios and run folders.
 """
@@ -33,6 +35,7 @@ from multicast_harness._internal.engine.runner.stored_runs import load
 from support.seeds import parse_seeds
 
 FAULT_S = 10
+FIRST_UNEQUAL_SEED = 100
 INTERVAL_S = 0.5
 HELLO_S = 2
 LACP_WAIT_S = 2
@@ -81,6 +84,28 @@ def generate_tree(rng: random.Random, protocol: str) -> Case:
     # A BPDU can be one hello time old, and STP adds up to a second to its age and delay on each hop.
     tolerance_s = HELLO_S + INTERVAL_S + (len(switches) - 1 if protocol == "stp" else 0)
     return Case(protocol, assemble(network, steps, window_s, real), window_s, tolerance_s, tolerance_s)
+
+
+def generate_unequal_tree(rng: random.Random) -> Case:
+    switches = [f"sw{number}" for number in range(1, rng.randint(3, 4) + 1)]
+    links = generate_links(rng, switches)
+    timers = rng.sample(((6, 10), (10, 14), (15, 20), (20, 20)), len(switches))
+    entries = {}
+    for name, (forward_delay, max_age) in zip(switches, timers, strict=True):
+        tree = {"forward_delay": f"{forward_delay}s", "max_age": f"{max_age}s", "portfast": False}
+        entries[name] = {"profile": "linux-bridge", "snooping": False, "stp": tree}
+    network = {
+        "spanning_tree": {"root": rng.choice(switches)},
+        "switches": entries,
+        "nodes": {"n": {"count": len(switches), "on": switches}},
+        "links": links,
+    }
+    link = rng.choice(links) if rng.random() < 0.4 else f"n{rng.randint(1, len(switches))}"
+    window_s = max(max_age + 2 * forward_delay for forward_delay, max_age in timers) + 10
+    real = {"network": {"spanning_tree": {"native": True}}}
+    scenario = assemble(network, ({"link_down": link}, {"link_up": link}), window_s, real)
+    tolerance_s = HELLO_S + INTERVAL_S + len(switches) - 1
+    return Case("unequal stp", scenario, window_s, tolerance_s, tolerance_s)
 
 
 def generate_bond(rng: random.Random) -> Case:
@@ -142,7 +167,10 @@ def assemble(
 def generate(seed: int) -> Case:
     rng = random.Random(seed)
     protocol = ("stp", "lacp", "stp", "lacp", "rstp")[seed % 5]
-    case = generate_bond(rng) if protocol == "lacp" else generate_tree(rng, protocol)
+    if seed >= FIRST_UNEQUAL_SEED:
+        case = generate_unequal_tree(rng)
+    else:
+        case = generate_bond(rng) if protocol == "lacp" else generate_tree(rng, protocol)
     case.scenario["seed"] = seed
     return case
 
@@ -189,7 +217,7 @@ def compare(folder: Path, seed: int) -> tuple[str, bool, str]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("--seeds", type=parse_seeds, default="0-99")
+    parser.add_argument("--seeds", type=parse_seeds, default="0-129")
     parser.add_argument("--jobs", type=int, default=2)
     parser.add_argument("--folder", type=Path)
     options = parser.parse_args()

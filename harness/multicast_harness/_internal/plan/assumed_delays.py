@@ -1,4 +1,4 @@
-"""Report the spanning tree settings that an import had to assume, if a plan depends on them."""
+"""Report the spanning tree settings that had to be assumed, if a plan depends on them."""
 
 from __future__ import annotations
 
@@ -6,10 +6,12 @@ from collections.abc import Collection, Iterator
 
 from ..assumptions import Assumption, AssumptionCode
 from ..scenario.loader import LoadedVariant
+from ..site.port_trees import MIGRATE_TIME_S
 from ..site.tree_settings import ASSUMED
 from .resolve.device_names import chassis_of
+from .resolve.reachability import adjacency_lists, breadth_first_search
 from .types.actions import ActionKind
-from .types.model import Plan
+from .types.model import End, Plan
 
 
 def assumed_delays(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
@@ -24,6 +26,7 @@ def assumed_delays(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
         elif action.kind is ActionKind.RESTART_NODE:
             started.update(variant.scenario.network.switches)
     yield from assumed_without_tree(variant, started)
+    yield from _assumed_roots(plan)
     for name, switch in variant.scenario.network.switches.items():
         if name not in blocking or switch.stp is None:
             continue
@@ -33,6 +36,59 @@ def assumed_delays(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
             # The real delay can only be shorter if the spanning tree is off, or if it detects edge ports.
             is_longest = key == "mode" or (key == "auto_edge" and not switch.stp.auto_edge)
             yield found.with_parameters(bound="upper") if is_longest else found
+
+
+def _assumed_roots(plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption for each switch whose port waits for the forward delay of an uncertain root."""
+    for name, until_s in _last_waits_s(plan).items():
+        switch = plan.switch(name)
+        if len(switch.possible_roots) > 1:
+            reason = (
+                f"the ports of {switch.chassis} are assumed to use the longest forward delay that their root "
+                'bridge may have; specify "root" under "spanning_tree"'
+            )
+        elif switch.possible_roots[0] not in _always_reachable(plan, name, until_s):
+            reason = (
+                f"the ports of {switch.chassis} use the forward delay of the initial root, "
+                "although a failure can make a switch with other timers their root bridge"
+            )
+        else:
+            continue
+        yield AssumptionCode.SWITCH_PORT.assumption(file=str(plan.file), reason=reason)
+
+
+def _last_waits_s(plan: Plan) -> dict[str, float]:
+    """Return when a port last waits for a forward delay, for each switch whose root decides that delay."""
+    delayed: set[End] = set()
+    for switch in plan.switches:
+        for port in switch.ports if switch.possible_roots else ():
+            if port.delay is not None and port.delay.delay_s != MIGRATE_TIME_S:
+                delayed.add(End(device=switch.name, port=port.name))
+    waits_s: dict[str, float] = {}
+    for action in plan.actions:
+        if action.block is not None and action.block.until_s is not None:
+            waits_s.update((end.device, action.block.until_s) for end in action.block.ends if end in delayed)
+    for live in plan.live_ports if plan.actions else ():
+        for vlan in live.vlans:
+            if live.forward_delay_s > MIGRATE_TIME_S and plan.switch(vlan.switch).possible_roots:
+                waits_s[vlan.switch] = plan.duration_s
+    return waits_s
+
+
+def _always_reachable(plan: Plan, switch: str, until_s: float) -> Collection[str]:
+    """Return the switches that a switch reaches over links that nothing interrupts before ``until_s``."""
+    interrupted = {entry.end for entry in plan.impaired}
+    for action in plan.actions:
+        if action.at_s < until_s and action.block is None:
+            interrupted.update(action.ends if action.kind is ActionKind.LINK_DOWN else ())
+            interrupted.update(entry.end for entry in action.impaired)
+    places = {(end.device, end.port) for end in interrupted}
+    intact = (
+        link for link in plan.links if (link.up or link.blocked) and places.isdisjoint((link.a, link.b))
+    )
+    return breadth_first_search(
+        switch, adjacency_lists((link.a[0], link.b[0]) for link in intact).__getitem__
+    )
 
 
 def assumed_without_tree(variant: LoadedVariant, switches: Collection[str]) -> Iterator[Assumption]:

@@ -12,6 +12,8 @@ USUAL_ROOT_TIMERS = "a root bridge outside the input is assumed to have at most 
 FORWARD_DELAY_S, MAX_AGE_S = 15.0, 20.0
 """The default timers of IEEE 802.1D, which every supported platform uses."""
 MIN_FORWARD_DELAY_S, MAX_FORWARD_DELAY_S = 4.0, 30.0
+MIGRATE_TIME_S = 3.0
+"""The time without a BPDU after which RSTP treats a port as an edge port (IEEE 802.1D-2004, 17.13.9)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +78,10 @@ class PortTree:
         """Whether the port blocks after link-up."""
         return self.runs and not self.is_edge
 
+    def host_delay_s(self, root_delay_s: float) -> float:
+        """Return how long the port blocks after link-up if it leads to a host."""
+        return port_delay_s(root_delay_s, blocks=self.blocks, auto_edge=self.auto_edge)
+
     @property
     def may_block_longer(self) -> bool:
         """Whether only an unconfirmed default keeps the port from blocking for twice the forward delay."""
@@ -109,12 +115,32 @@ def depends_on_root(shortest_s: float, longest_s: float, usual_s: float = 2 * FO
     return longest_s >= usual_s and shortest_s < 2 * MAX_FORWARD_DELAY_S
 
 
-def longest_forward_delay_s(link_trees: Iterable[PortTree]) -> float:
-    """Return the longest forward delay on the links between some switches, or 0 if none runs a tree.
+def port_delay_s(root_delay_s: float, *, blocks: bool = True, auto_edge: bool = False) -> float:
+    """Return how long a port blocks after link-up.
 
-    Every switch uses the timers of the root bridge (IEEE 802.1D), and any of the switches may be the root.
+    The port listens and learns for one forward delay each. That delay is the root bridge's, regardless of the
+    timers of the port's own switch (IEEE 802.1D). ``auto_edge`` requires a peer that sends no BPDUs.
     """
-    return max((tree.forward_delay_s for tree in link_trees if tree.runs), default=0.0)
+    if not blocks:
+        return 0.0
+    return MIGRATE_TIME_S if auto_edge else 2 * root_delay_s
+
+
+def longest_root_delay_s(
+    own: PortTree, others: Iterable[PortTree], *, has_unknown_switch: bool = False
+) -> float:
+    """Return the longest forward delay that the root bridge of a port may have.
+
+    ``others`` has the settings of the connected switches, any of which may be the root. So may an unknown
+    switch, which is assumed to have the default timers.
+    """
+    delays_s = [own.forward_delay_s, *(tree.forward_delay_s for tree in others if tree.runs)]
+    return max(*delays_s, FORWARD_DELAY_S if has_unknown_switch else 0.0)
+
+
+def trunk_trees(devices: Iterable[Device], vlans: Collection[int]) -> list[PortTree]:
+    """Return the settings of a plain trunk on each switch, for callers that do not know the links."""
+    return [port_tree(device, Port(name="", mode="trunk", allowed="all"), vlans) for device in devices]
 
 
 def _resolve(device: Device, port: Port, in_vlan: TreeSettings) -> PortTree:

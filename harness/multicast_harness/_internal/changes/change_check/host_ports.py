@@ -9,11 +9,10 @@ from functools import cached_property
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.hosts.uplinks import possible_host_names
 from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
-from multicast_harness._internal.ingest.draft.switches.spanning_tree import blocking_time_s
 from multicast_harness._internal.site.cabling import Candidate
 from multicast_harness._internal.site.descriptions import INTERFACE, Certainty
 from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.port_trees import longest_root_delay_s, port_tree, trunk_trees
 from .inventory import Inventory
 from .switches.fabric import AttachedPort, End
 from .switches.spanning_tree import statements
@@ -85,8 +84,9 @@ class HostPorts:
                 port = index.group(switch, name)
                 vlans = member_vlans(port) & self._inventory.active_vlans
                 tree = port_tree(index.devices[switch], port, vlans)
+                root_delay_s = longest_root_delay_s(tree, trunk_trees(index.devices.values(), vlans))
                 # If the card may be on several ports, the slowest port counts.
-                delays_s[card] = max(delays_s.get(card, 0.0), blocking_time_s(tree))
+                delays_s[card] = max(delays_s.get(card, 0.0), tree.host_delay_s(root_delay_s))
         return delays_s
 
     def may_lack(self, lags: Collection[End], remaining: Collection[End], total: int) -> bool:

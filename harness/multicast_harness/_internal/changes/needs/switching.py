@@ -47,15 +47,13 @@ from multicast_harness._internal.site.port_index import (
     untagged_vlan,
 )
 from multicast_harness._internal.site.port_trees import (
-    FORWARD_DELAY_S,
+    MIGRATE_TIME_S,
     PortTree,
-    longest_forward_delay_s,
+    longest_root_delay_s,
     port_tree,
 )
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
-_AUTO_EDGE_S = 3.0
-"""The time after which a rapid spanning tree treats a port without BPDUs as an edge port (IEEE 802.1D)."""
 _ACTIVE = "active"
 PortKey = tuple[str, str]
 """Identifies a port across changes of its settings: a switch or an MLAG pair, and a name."""
@@ -312,16 +310,14 @@ class Switching:
             return 0.0
         if tree.protocol.is_rapid and not faces_host:
             return 0.0  # Two switches agree on the role of their link without waiting for a timer.
-        if tree.auto_edge:
-            return _AUTO_EDGE_S
-        root_delay_s = longest_forward_delay_s(self._link_trees(switch.name, vlans))
-        if tree.forward_delay_s < FORWARD_DELAY_S and self.has_unknown_switch:
-            root_delay_s = max(root_delay_s, FORWARD_DELAY_S)  # It may be the root, with the default timers.
-        return 2 * max(tree.forward_delay_s, root_delay_s)  # one delay each for listening and for learning
+        others = self._link_trees(switch.name, vlans)
+        return tree.host_delay_s(
+            longest_root_delay_s(tree, others, has_unknown_switch=self.has_unknown_switch)
+        )
 
     def has_assumed_delay(self, port: ActivePort) -> bool:
         """Return whether a root bridge outside the input may make a port block for longer."""
-        return port.delay_s > _AUTO_EDGE_S and self.has_unknown_switch
+        return port.delay_s > MIGRATE_TIME_S and self.has_unknown_switch
 
     @cached_property
     def has_unknown_switch(self) -> bool:

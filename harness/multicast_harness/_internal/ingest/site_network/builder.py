@@ -193,7 +193,7 @@ class _Builder:
             sources=sources,
         )
         self._network.connected = connected
-        trees = TreeTranscriber(connected, layout.vlans, adopts_root_delay=True)
+        trees = TreeTranscriber(connected, layout.vlans)
         for name, switch in layout.switches.items():
             # A suspended VLAN is transcribed with its state.
             vlans = [vlan for vlan in layout.vlans if vlan in switch.device.vlans or switch.has_vlan(vlan)]

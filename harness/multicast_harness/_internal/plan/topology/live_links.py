@@ -16,7 +16,7 @@ from multicast_harness._internal.scenario.sections.bonds import LacpRate
 from multicast_harness._internal.scenario.sections.links import SpanningTree
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN
-from multicast_harness._internal.scenario.sections.switch_tree import host_port_delay_s
+from multicast_harness._internal.scenario.sections.switch_tree import is_edge_port
 from multicast_harness._internal.site.link_rules import UNTAGGED
 from ..resolve.names import ErrorCollector, Names
 from .broadcast_domains import Domain, attach_host
@@ -54,7 +54,8 @@ class LiveGroup:
     addresses: tuple[LogicalLink, ...]
     domains: Mapping[int, Domain]
     """The broadcast domain of each VLAN tag that the port carries."""
-    forward_delay_s: float
+    blocking_switches: tuple[str, ...]
+    """The switches on which the port is not an edge port."""
     is_managed: bool
 
     @property
@@ -138,10 +139,10 @@ class LiveLinkFinder:
         if end.port.members:
             return len(links) > 1 if is_managed else bool(end.member)
         is_trunk = end.port.mode == "trunk" or not end.chassis.written.vlan_aware
-        return is_trunk or self._delay_s(end) > 0
+        return is_trunk or self._blocks(end)
 
-    def _delay_s(self, end: SwitchEnd) -> float:
-        return 0.0 if self._is_native else host_port_delay_s(end.chassis.written.stp, end.port)
+    def _blocks(self, end: SwitchEnd) -> bool:
+        return not self._is_native and not is_edge_port(end.chassis.written.stp, end.port)
 
     def _reject_tags(self, links: Sequence[PhysicalLink]) -> None:
         for link in links:
@@ -192,7 +193,7 @@ class LiveLinkFinder:
             is_fast=settings[0].port.lacp_rate is LacpRate.FAST,
             addresses=tuple(_separate(link) for link in addresses if link not in ordered),
             domains=_domains(enabled, tags, ordered[0].b.chassis),
-            forward_delay_s=max(map(self._delay_s, settings)),
+            blocking_switches=tuple(end.chassis.name for end in settings if self._blocks(end)),
             is_managed=_is_managed(self._interfaces[host_end(links[0]).name]),
         )
 

@@ -379,7 +379,12 @@ def _tree(
     loc = ("network", "spanning_tree", "root")
     if not names.known("switch", root, names.switches, loc, mistakes):
         root = names.switches[0]
-    planned = TreeSettings(root=root, change_over_s=settings.change_over, is_native=settings.native)
+    planned = TreeSettings(
+        root=root,
+        change_over_s=settings.change_over,
+        is_root_specified=bool(settings.root),
+        is_native=settings.native,
+    )
     return delays.refine_tree(planned, has_change_over="change_over" in settings.model_fields_set)
 
 

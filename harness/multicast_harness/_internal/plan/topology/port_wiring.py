@@ -294,9 +294,9 @@ class _Wirer:
                 filters_vlans=end.chassis.has_vlans,
                 lacp=group.lacp,
                 is_fast=group.is_fast,
-                forward_delay_s=group.forward_delay_s,
             )
         )
+        self._wiring.blocking_switches[self._wiring.live_ports[-1].name] = group.blocking_switches
 
     def _wire_link(self, link: LogicalLink) -> None:
         ends: list[End] = []

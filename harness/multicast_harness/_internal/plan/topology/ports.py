@@ -53,6 +53,8 @@ class Wiring:
     """The ends of host links that stay down because of a configuration fault, even after a link_up step."""
     disconnections: tuple[Disconnection, ...] = ()
     live_ports: list[LivePort] = field(default_factory=list)
+    blocking_switches: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    """The switches on which each live port is not an edge port, by the name of the port."""
     wires: list[Wire] = field(default_factory=list)
     """The physical links. They are listed only if the scenario has ``configure`` steps."""
     physical_ports: dict[End, End] = field(default_factory=dict)

@@ -40,6 +40,7 @@ class TreeSettings:
 
     root: str
     change_over_s: float
+    is_root_specified: bool = True
     is_native: bool = False
     """Whether the switches of a lab run the protocol themselves, so that the plan blocks no link."""
     timers: Mapping[str, SwitchTree] = field(default_factory=dict)

@@ -16,7 +16,8 @@ from collections import deque
 from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode, link_port_delay_s
+from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
+from multicast_harness._internal.site.port_trees import port_delay_s
 
 _RAPID_MAX_AGE_S = 6.0
 """Three times the hello time of 2 s."""
@@ -141,8 +142,8 @@ class TreeProtocol:
         if (port in self._received and not is_root_port) or self.is_disputed(port):
             self.forwards_at_s.pop(port, None)
             return
-        own = self._bridges[port.bridge]
-        delay_s = link_port_delay_s(own, self._bridges[peer.bridge], self._bridges[self.root_of(port.bridge)])
+        is_rapid = is_rapid_link(self._bridges[port.bridge], self._bridges[peer.bridge])
+        delay_s = port_delay_s(self._bridges[self.root_of(port.bridge)].forward_delay, blocks=not is_rapid)
         is_edge = port in self._new_ports and port in self._edge_ports
         if is_edge or (is_root_port and self._is_rapid(port.bridge)):
             delay_s = 0.0

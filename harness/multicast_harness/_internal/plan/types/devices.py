@@ -125,6 +125,8 @@ class PlanSwitch:
 
     A frame must pass every filter.
     """
+    possible_roots: tuple[str, ...] = optional(())
+    """The switches that may be its root bridge at the start, if the forward delay depends on the root."""
     is_pass_through: bool = optional(False)
     """Whether the device connects a host that a ``configure`` step moves to another port or VLAN.
 

@@ -21,7 +21,13 @@ from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.replica.site_replica import SOURCE
-from multicast_harness._internal.site.port_trees import PortTree, port_tree
+from multicast_harness._internal.site.port_trees import (
+    PortTree,
+    longest_root_delay_s,
+    port_delay_s,
+    port_tree,
+    trunk_trees,
+)
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.switch_effects import End, ends_of, switch_outages
 from ..procedures.ordering.transients import LINK_RESTART_S, spare_time_s
@@ -126,13 +132,18 @@ def _unconfirmed_trees(slot: Slot) -> Iterator[Assumption]:
         if not ports:
             continue
         spare_s = math.inf if Assessment(phase.state).membership.quorate else _spare_s(slot)
+        others = trunk_trees(
+            (switch.device for switch in phase.state.switches.values()), phase.state.setting.vlans
+        )
+        has_unknown_switch = phase.state.switching.has_unknown_switch
         for switch, tree in ports:
             behaviour = "detect edge ports" if tree.runs else "run no spanning tree"
             assumption = AssumptionCode.SWITCH_PORT.assumption(
                 file=switch.configuration.ledger.source,
                 reason=f"{switch.name} is assumed to {behaviour} by default, so its links return quickly",
             )
-            if spare_s < 2 * tree.forward_delay_s:
+            root_delay_s = longest_root_delay_s(tree, others, has_unknown_switch=has_unknown_switch)
+            if spare_s < port_delay_s(root_delay_s):
                 assumption = assumption.with_parameters(reversed_by="forward-delay")
             yield assumption
 

@@ -9,9 +9,6 @@ from ..fields import Length, OnOff
 from ..strict import Strict
 from .switch_ports import SourceLines, SwitchPort
 
-MIGRATE_TIME_S = 3.0
-"""The time without a BPDU after which RSTP treats a port as an edge port (IEEE 802.1D-2004, 17.13.9)."""
-
 
 class TreeMode(StrEnum):
     """The spanning tree protocol. PVST+ counts as stp, and Rapid PVST+ and MSTP count as rstp."""
@@ -51,14 +48,13 @@ class SwitchTree(Strict):
         return self
 
 
-def host_port_delay_s(tree: SwitchTree | None, port: SwitchPort | None) -> float:
-    """Return how long a port blocks after link-up if its peer sends no BPDUs, or 0 for an edge port."""
-    tree = tree or SwitchTree()
-    if tree.portfast if port is None or port.portfast is None else port.portfast:
-        return 0.0
-    return MIGRATE_TIME_S if tree.auto_edge else 2 * tree.forward_delay
+def is_edge_port(tree: SwitchTree | None, port: SwitchPort | None) -> bool:
+    """Return whether a port that leads to a host forwards as soon as its link is up."""
+    if port is not None and port.portfast is not None:
+        return port.portfast
+    return tree is None or tree.portfast
 
 
-def link_port_delay_s(tree: SwitchTree, peer: SwitchTree, root: SwitchTree) -> float:
-    """Return how long a designated port blocks if its peer runs a spanning tree with the root ``root``."""
-    return 0.0 if tree.mode is peer.mode is TreeMode.RSTP else 2 * root.forward_delay
+def is_rapid_link(tree: SwitchTree, peer: SwitchTree) -> bool:
+    """Return whether two switches agree on the role of their link without waiting for a timer."""
+    return tree.mode is peer.mode is TreeMode.RSTP

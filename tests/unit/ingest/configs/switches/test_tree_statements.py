@@ -4,9 +4,9 @@ import pytest
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.read import PLATFORMS, read
 from multicast_harness._internal.ingest.draft.switches.spanning_tree import tree_keys
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, host_port_delay_s
+from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
 from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import DEFAULTS, port_tree
+from multicast_harness._internal.site.port_trees import DEFAULTS, port_delay_s, port_tree
 from multicast_harness._internal.site.switchports import switchports
 
 from tests.tokens.check import lost_tokens
@@ -95,7 +95,10 @@ def only_port(platform, text):
 def test_port_blocks_for_the_time_that_its_platform_and_settings_give(platform, text, delay_s):
     tree = only_port(platform, text)
     settings = SwitchTree.model_validate({**tree_keys(tree), "portfast": not tree.blocks})
-    assert host_port_delay_s(settings, None) == delay_s
+    drafted_s = port_delay_s(
+        settings.forward_delay, blocks=not settings.portfast, auto_edge=settings.auto_edge
+    )
+    assert drafted_s == tree.host_delay_s(tree.forward_delay_s) == delay_s
 
 
 def test_every_switch_platform_has_defaults():

@@ -6,11 +6,9 @@ from collections.abc import Iterator
 from dataclasses import asdict
 from typing import NamedTuple
 
-from multicast_harness._internal.ingest.draft.switches.spanning_tree import blocking_time_s
-from multicast_harness._internal.scenario.sections.switch_tree import MIGRATE_TIME_S
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import PortTree, port_tree
+from multicast_harness._internal.site.port_trees import MIGRATE_TIME_S, PortTree, port_tree
 from ..line_diff import Downtime, SettingChange
 from .change import SwitchChange
 from .fabric import is_enabled
@@ -85,8 +83,13 @@ def _port_risk(switch: SwitchChange, before: Port, after: Port) -> _Risk | None:
         changes = [change for change in changes_in_lines if not _shares_line(switch, change)]
         if not changes:
             changes = switch.lines_about(before.name)
-        return _Risk(reason, changes, is_temporary=blocking_time_s(new) <= blocking_time_s(old))
+        return _Risk(reason, changes, is_temporary=_delay_as_root_s(new) <= _delay_as_root_s(old))
     return None
+
+
+def _delay_as_root_s(tree: PortTree) -> float:
+    """Return how long a port blocks if its switch is the root, where a changed timer takes full effect."""
+    return tree.host_delay_s(tree.forward_delay_s)
 
 
 def _vlan_groups(switch: SwitchChange, before: Port, after: Port) -> Iterator[frozenset[int]]:
@@ -115,7 +118,7 @@ def _reason(switch: SwitchChange, name: str, old: PortTree, new: PortTree) -> st
     """Return why a port blocks because of its new settings, or an empty string if they are harmless."""
     if reason := restart_reason(name, old, new):
         return reason
-    old_s, new_s = blocking_time_s(old), blocking_time_s(new)
+    old_s, new_s = _delay_as_root_s(old), _delay_as_root_s(new)
     # The protocol negotiates a link between two switches, regardless of the edge setting.
     is_link = (switch.name, name) in switch.inventory.link_ports
     if is_link and new.forward_delay_s <= old.forward_delay_s:

@@ -43,7 +43,7 @@ from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.switch_state import PortState, SwitchEvent
 from multicast_harness._internal.facts.text import format_duration
 from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.port_trees import port_tree, trunk_trees
 from ..hosts import log_host_findings as host_logs
 
 K = EventKind
@@ -215,8 +215,13 @@ def _blocking(case: FactIndex, incident: Incident, port: UsedPort) -> Iterator[G
         return
     tree = port_tree(table.device, port.settings, member_vlans(port.settings))
     down_s, up_s, evidence = flap
-    # A port listens and learns for one forward delay each.
-    delay_s = 2 * tree.forward_delay_s
+    others = trunk_trees(case.derived(ClusterPorts).index.devices.values(), member_vlans(port.settings))
+    # Any switch may be the root, so the delay is the longest one that the time of the recovery permits.
+    delays_s = sorted({tree.host_delay_s(root.forward_delay_s) for root in (tree, *others) if root.runs})
+    possible_s = [
+        delay_s for delay_s in delays_s if _blocking_weight(incident, port, up_s + delay_s) is not None
+    ]
+    delay_s = max(possible_s or delays_s, default=0.0)
     is_fail_back = port.is_redundant and onset_time(incident) > up_s
     if not tree.blocks or tree.auto_edge or (up_s - down_s >= delay_s and not is_fail_back):
         return

@@ -10,14 +10,13 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, host_port_delay_s
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_trees import (
     FORWARD_DELAY_S,
     MAX_AGE_S,
     PortTree,
-    longest_forward_delay_s,
+    longest_root_delay_s,
     port_tree,
 )
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
@@ -51,25 +50,15 @@ def tree_keys(tree: PortTree) -> _Entry:
     return keys | ({"auto_edge": True} if tree.auto_edge else {})
 
 
-def blocking_time_s(tree: PortTree) -> float:
-    """Return how long a port that leads to a host blocks after link-up."""
-    settings = SwitchTree.model_validate({**tree_keys(tree), "portfast": not tree.blocks})
-    return host_port_delay_s(settings, None)
-
-
 class TreeTranscriber:
     """Adds the spanning tree settings to the switches of a draft.
 
-    ``vlans`` lists the VLANs of the draft. By default, the keys of a switch do not depend on the devices at
-    the far ends of its ports, so that importing it again without them gives the same keys. With
-    ``adopts_root_delay``, each switch gets the longest forward delay that its root bridge may have.
+    ``vlans`` lists the VLANs of the draft. The root bridge is unknown, so each switch gets the longest
+    forward delay that its root may have.
     """
 
-    def __init__(
-        self, site: ConnectedSwitches, vlans: Collection[int], *, adopts_root_delay: bool = False
-    ) -> None:
+    def __init__(self, site: ConnectedSwitches, vlans: Collection[int]) -> None:
         self._site = site
-        self._adopts_root_delay = adopts_root_delay
         self._vlans = frozenset(vlans) or frozenset({DEFAULT_VLAN})
 
     def entry(
@@ -125,17 +114,9 @@ class TreeTranscriber:
         )
 
     @cached_property
-    def _longest_forward_delay_s(self) -> float:
-        """The longest forward delay on the links between the switches, any of which may be the root."""
-        trees = (self._tree(*end) for link in self._site.links for end in link.ends)
-        return longest_forward_delay_s(trees)
-
-    def _root_delay_s(self, own_delay_s: float) -> float:
-        """Return the longest forward delay that may apply to a switch. An unknown root has the default."""
-        delay_s = max(own_delay_s, self._longest_forward_delay_s)
-        if delay_s < FORWARD_DELAY_S and self._has_unknown_switch:
-            return FORWARD_DELAY_S
-        return delay_s
+    def _link_trees(self) -> list[PortTree]:
+        """The settings at both ends of the links between the switches."""
+        return [self._tree(*end) for link in self._site.links for end in link.ends]
 
     @cached_property
     def _has_unknown_switch(self) -> bool:
@@ -149,11 +130,12 @@ class TreeTranscriber:
         source = self._site.configurations[switch].ledger.source
         slowest = max(trees, key=_slowness)
         assumed = set(slowest.assumed)
-        root_delay_s = self._root_delay_s(slowest.forward_delay_s)
+        root_delay_s = longest_root_delay_s(
+            slowest, self._link_trees, has_unknown_switch=self._has_unknown_switch
+        )
         if root_delay_s > slowest.forward_delay_s:
             assumed.add("forward_delay_s")  # the root bridge, which is unknown, sets the timers
-            if self._adopts_root_delay:
-                slowest = replace(slowest, forward_delay_s=root_delay_s)
+            slowest = replace(slowest, forward_delay_s=root_delay_s)
         keys = tree_keys(slowest) | ({"portfast": False} if blocks_by_default else {})
         lines: _Entry = {}
         for name, key in _KEYS.items():
