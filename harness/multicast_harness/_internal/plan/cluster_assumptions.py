@@ -44,6 +44,10 @@ _OTHER_INTERFACE = (
     "corosync receives broadcasts on every interface of a node, but the model delivers them only to the "
     "interface of the ring"
 )
+_FIXED_SCOPE = (
+    "corosync can use a link-local IPv6 group only on the interface with index 2, which is usually the first "
+    "adapter; use a group with a wider scope, such as ff05::/16"
+)
 _REJECTED_PROBES = (
     "the firewall on {host} rejects large packets, and the installed kronosnet takes a link down whenever it "
     "receives the ICMP error"
@@ -160,6 +164,8 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
         lost = common.at_key("transport", _MULTICAST_LOST, AssumptionCode.LOSS_DETECTION)
         yield _when(AssumptionCondition.MULTICAST_LOST, lost, tool)
         yield from _shared_socket(common, tool, plan)
+    if tool.has_fixed_scope and not _uses_first_adapters(tool, plan):
+        yield common.at_key("group", _FIXED_SCOPE)
     if tool.broadcast and _reaches_other_interface(tool, plan):
         yield _unless_installed(common.at_key("broadcast", _OTHER_INTERFACE), tool)
     for host in dict.fromkeys(_hosts_that_reject_probes(tool, plan)):
@@ -183,6 +189,12 @@ def _hosts_that_reject_probes(tool: PlanCorosync, plan: Plan) -> Iterator[str]:
             for (host, small), (_, large) in zip(pings, probes, strict=True):
                 if small.passes and not large.passes and large.rule is not None and large.rule.rejects:
                     yield host
+
+
+def _uses_first_adapters(tool: PlanCorosync, plan: Plan) -> bool:
+    """Return whether every node's ring is on its first adapter, rather than on another one or on a bond."""
+    hosts = map(plan.host, tool.endpoints(tool.knet.links[0]))
+    return not any(host.node or host.bond or plan.links_of_bond(host.name) for host in hosts)
 
 
 def _reaches_other_interface(tool: PlanCorosync, plan: Plan) -> bool:

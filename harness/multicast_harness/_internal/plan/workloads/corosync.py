@@ -25,6 +25,7 @@ from multicast_harness._internal.site.cluster import (
 from ..types.fencing import BOOT_S, PROXMOX_ROUND_S, STARTUP_GRACE_S, FencingKind, FencingPolicy
 from ..types.model import PlanStream
 from ..types.optional import optional
+from ..types.routing import stays_on_link
 from ..types.streams import Cast as StreamCast
 from .corosync_fields import CorosyncFields, NodeConfiguration
 from .probe_replies import build_reply_streams
@@ -295,6 +296,14 @@ class PlanCorosync(CorosyncFields):
         return build_reply_streams(
             tool, senders=self.hosts, port=self.port, source_port=self.source_port, size=size, hops=self.hops
         )
+
+    @property
+    def has_fixed_scope(self) -> bool:
+        """Whether the group is a link-local IPv6 group, which corosync binds on the interface with index 2.
+
+        See totemip_totemip_to_sockaddr_convert in corosync's exec/totemip.c.
+        """
+        return self.transport.needs_multicast and self.group.version == 6 and stays_on_link(self.group)
 
     @property
     def largest_payload(self) -> int:

@@ -5,21 +5,30 @@ Timers are scaled to real time.
 
 from __future__ import annotations
 
+import os
+import socket
 from ipaddress import IPv4Address, IPv6Address
 
+from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.resolve.device_names import is_cable
 from multicast_harness._internal.plan.settings.hosts import UNSOLICITED_V2_S, UNSOLICITED_V3_S
 from multicast_harness._internal.plan.topology.next_hops import Routes
+from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.profiles import DataPlane
 from ..links.fabric import Fabric
 from ..links.live_fabric import LiveFabric
 from ..links.vlan_fabric import VlanFabric
 from ..links.wiring import BundleSpec, HostSpec, LinkSpec, MakeWiring, SwitchSpec
 from ..linux.host_ipv6 import HostIPv6
+from ..linux.namespaces import create_namespace, inside
 from ..linux.sockets import INTERFACE_INDEX
 from .real_devices import RealDevices
+
+_FIRST_ADAPTER_INDEX = 2
+"""The index of the first interface after lo on an ordinary host."""
 
 
 def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -> Fabric:
@@ -32,7 +41,10 @@ def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -
     real = real or RealDevices(plan, possible=False)
     routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
     switches = tuple(_switch_spec(switch, plan, real) for switch in plan.switches)
-    hosts = tuple(_host_spec(host, plan, routes, real.bundle(host.switch, host.port)) for host in plan.hosts)
+    index = _first_index(plan)
+    hosts = tuple(
+        _host_spec(host, plan, routes, real.bundle(host.switch, host.port), index) for host in plan.hosts
+    )
     links = tuple(_link_spec(link, plan, real.bundle(*link.a)) for link in plan.links)
     bridges = tuple(real.bridges())
     if plan.live_ports:
@@ -40,6 +52,26 @@ def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -
     if bridges:
         return VlanFabric(switches=switches, hosts=hosts, links=links, wiring=wiring, bridges=bridges)
     return Fabric(switches=switches, hosts=hosts, links=links, wiring=wiring)
+
+
+def _first_index(plan: Plan) -> int:
+    """Return the index of each host's first interface. Raises HostError if corosync's index is taken."""
+    installed = [tool for tool in plan.tools if tool.made is Made.SYSTEM]
+    if not any(isinstance(tool, PlanCorosync) and tool.has_fixed_scope for tool in installed):
+        return INTERFACE_INDEX
+    fd = create_namespace()
+    try:
+        with inside(fd):
+            device = dict(socket.if_nameindex()).get(_FIRST_ADAPTER_INDEX)
+    finally:
+        os.close(fd)
+    if device is not None:
+        raise HostError(
+            f"corosync needs the interface index {_FIRST_ADAPTER_INDEX} for a link-local IPv6 group, but "
+            f"this kernel assigns that index to {device} in every namespace",
+            "use --backend virtual",
+        )
+    return _FIRST_ADAPTER_INDEX
 
 
 def _switch_spec(switch: PlanSwitch, plan: Plan, real: RealDevices) -> SwitchSpec:
@@ -55,7 +87,9 @@ def _switch_spec(switch: PlanSwitch, plan: Plan, real: RealDevices) -> SwitchSpe
     return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, bridged=bridged)
 
 
-def _host_spec(host: PlanHost, plan: Plan, routes: Routes, bundle: BundleSpec | None) -> HostSpec:
+def _host_spec(
+    host: PlanHost, plan: Plan, routes: Routes, bundle: BundleSpec | None, first_index: int
+) -> HostSpec:
     others = [other.name for other in plan.hosts if host.node and other.node == host.node]
     port = next(port for port in plan.switch(host.switch).ports if port.name == host.port)
     return HostSpec(
@@ -76,7 +110,7 @@ def _host_spec(host: PlanHost, plan: Plan, routes: Routes, bundle: BundleSpec | 
         inet6=_inet6(host, plan),
         cut=any(end.device == host.name for cable in plan.relayed for end in cable),
         interface=host.interface,
-        index=INTERFACE_INDEX - (others.index(host.name) + 1 if others else 0),
+        index=INTERFACE_INDEX - others.index(host.name) - 1 if others else first_index,
         node=host.node,
         routes=tuple(to for to, by in routes.of(host.owner).items() if by == host.name),
         default_route=not host.node and host.kind is PeerKind.NODE and not host.lacks_default_route,
