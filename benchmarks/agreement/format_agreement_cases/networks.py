@@ -218,6 +218,7 @@ def routed_network(rng: Random) -> Draft:
             nic["mld_querier"] = dict(_QUERIER)
     route = draft.pick({"from": ("eth0",), "to": ("eth1",), "groups": (draft.group,), "ttl_threshold": (4,)})
     router["routes"] = [route] if route else "on"
+    router |= draft.pick({"forwarding": ("members", "members", "static")})
     if draft.likely(0.4):
         for number, interface in enumerate((*nodes.values(), *nics.values()), 1):
             interface["address"] = f"10.{interface['on'][-1]}.0.{number}/24"

@@ -152,6 +152,7 @@ class AssumptionCode(StrEnum):
     SHARED_MEMBERSHIP = "shared-membership", AssumptionKind.STAND_IN
     SOURCE_LIMIT = "source-limit", AssumptionKind.STAND_IN
     ROUTER_FORWARDING = "router-forwarding", AssumptionKind.STAND_IN
+    STATIC_ROUTE = "static-route", AssumptionKind.STAND_IN
     USERSPACE_ROUTER = "userspace-router", AssumptionKind.STAND_IN
 
     HOST_IDENTITY = "host-identity", AssumptionKind.GUESS

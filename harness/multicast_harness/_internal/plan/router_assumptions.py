@@ -8,15 +8,17 @@ from itertools import product
 
 from ..assumptions import Assumption, AssumptionCode
 from ..name_matching import format_names
-from ..net.protocols.firewall.packet import Direction
+from ..net.protocols.dialect import Dialect
+from ..net.protocols.firewall.packet import Direction, Packet
 from ..net.protocols.fragments import packet_sizes
 from ..scenario.loader import LoadedVariant
 from .resolve.names import Names
 from .topology.next_hops import NextHops, Routes
 from .types.conditional import AssumptionCondition, ConditionalAssumption
-from .types.filtering import query_packet
+from .types.filtering import query_packet, report_packet, report_source
 from .types.model import Cast, Plan, PlanHost, PlanStream
-from .types.multicast_paths import find_ingress_interfaces, routed_streams
+from .types.multicast_paths import find_domains, find_ingress_interfaces, routed_streams
+from .types.routing import following_interfaces
 
 _IPV4_AND_UDP_HEADERS = 28
 _LOOSE = 2
@@ -27,6 +29,7 @@ def router_assumptions(plan: Plan) -> Iterator[Assumption]:
     for stream in routed_streams(plan):
         for switch, mtu in dict.fromkeys((host.switch, host.mtu) for host in map(plan.host, stream.senders)):
             yield from _routing_differences(plan, stream, switch, mtu)
+    yield from _unchecked_joins(plan)
     for host in plan.querying_hosts:
         if (host.firewall or host.owner in plan.linux_hosts) and _drops_queries(plan, host):
             reason = (
@@ -34,6 +37,32 @@ def router_assumptions(plan: Plan) -> Iterator[Assumption]:
                 "host's firewall drops incoming queries"
             )
             yield AssumptionCode.FIREWALL_RULE.assumption(file=str(plan.file), reason=reason)
+
+
+def _unchecked_joins(plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption for each router that follows joins which a rule or a port filter could drop."""
+    for host in map(plan.host, following_interfaces(plan.routes)):
+        downstream = next(route.downstream for route in plan.routes if route.goes_out == host.name)
+        has_rules = any(plan.host(name).owner in plan.linux_hosts for name in (host.name, *downstream))
+        if downstream and (has_rules or any(switch.filters for switch in plan.switches)):
+            reason = f"{host.name} follows the members of other routers, even if a filter drops PIM messages"
+        elif has_rules and _drops_any(plan, host, list(_reports(plan, host))):
+            reason = f"{host.name} learns its members, although its firewall drops their reports"
+        else:
+            continue
+        yield AssumptionCode.ROUTER_FORWARDING.assumption(
+            file=str(plan.file), reason=reason, router=host.owner
+        )
+
+
+def _reports(plan: Plan, router: PlanHost) -> Iterator[Packet]:
+    """Yield the reports for routed groups with which the nodes in a router's network answer its queries."""
+    domain = find_domains((router.switch,), plan.links)[router.switch]
+    groups = dict.fromkeys(stream.group for stream in routed_streams(plan))
+    for node, group in product(plan.nodes, groups):
+        if node.switch in domain:
+            records = router.querier[Dialect.of(group)].config.supports_sources
+            yield report_packet(report_source(node, group), group, records=records)
 
 
 def path_mtu_assumptions(plan: Plan) -> Iterator[ConditionalAssumption]:
@@ -126,14 +155,18 @@ def _routing_differences(plan: Plan, stream: PlanStream, switch: str, mtu: int) 
 
 def _drops_queries(plan: Plan, host: PlanHost) -> bool:
     """Return whether a host's firewall drops the queries of another querier at any time."""
+    return _drops_any(plan, host, [query_packet(querier.config.address) for querier in host.querier.values()])
+
+
+def _drops_any(plan: Plan, host: PlanHost, packets: list[Packet]) -> bool:
+    """Return whether a host's firewall drops one of some incoming packets at any time."""
     from ..net.protocols.firewall.loading import load_ruleset  # noqa: PLC0415  most queriers have no rules
     from ..net.protocols.firewall.outcomes import outcome  # noqa: PLC0415
     from .router_rules import command_histories, firewall_commands  # noqa: PLC0415
 
-    queries = [query_packet(querier.config.address) for querier in host.querier.values()]
     for _, commands in command_histories(plan, host.owner):
         ruleset, _ = load_ruleset((*firewall_commands(commands), *host.firewall))
-        for query in queries:
-            if outcome(ruleset, replace(query, interface=host.interface), Direction.IN).passes is False:
+        for packet in packets:
+            if outcome(ruleset, replace(packet, interface=host.interface), Direction.IN).passes is False:
                 return True
     return False

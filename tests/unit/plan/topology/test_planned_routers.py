@@ -25,7 +25,8 @@ SCENARIO = """\
 
 
 def exits(plan, interface, group, ttl):
-    return Routing(plan.routes).exits(interface, ip_address(group), ttl)
+    thresholds = Routing(plan.routes).thresholds(interface, ip_address(group), plan.hosts[0].address)
+    return tuple(name for name, threshold in thresholds.items() if ttl > threshold)
 
 
 def test_router_name_refers_to_its_first_interface(planned):

@@ -53,10 +53,13 @@ def table_differences(
     order = {name: index for index, name in enumerate(devices)}
     genuine = {switch.name for switch in plan.switches if switch.data_plane is not DataPlane.EMULATED}
     bridges_own = frozenset(groups_of_bridges(plan))
+    routers = {route.goes_out for route in plan.routes}
     found: list[TableDifference] = []
     for line in sorted({*left, *right}):
         if (line.table == "mode" and line.device in genuine) or line.group in bridges_own:
             continue
+        if line.table == "member" and line.device in routers:
+            continue  # If the routes depend on this table, the deliveries show any difference.
         ours, theirs = left.get(line, Series()), right.get(line, Series())
         span = limits.first(tuple(unequal_spans(ours, theirs, until_s)))
         if span is not None:

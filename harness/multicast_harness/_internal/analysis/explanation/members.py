@@ -421,7 +421,7 @@ def _query_without_report(
         _unanswered_or_suppressed(case, switch, querier),
         trace_missing_sources(case, switch),
         trace_report_suppression(case, switch),
-        _no_report(case, switch),
+        trace_missing_reports(case, switch),
         _query_interval_too_long(case, switch, lives_s),
     )
 
@@ -479,7 +479,7 @@ def _never_learned(case: TracedDatagram, switch: str, port: str) -> Iterator[Evi
             f"{switch} has never received a report from {case.receiver} on port {case.towards(switch, port)}",
             statement=f"{switch} has not learned that {case.receiver} is a member of the group",
         )
-    yield from _no_report(case, switch)
+    yield from trace_missing_reports(case, switch)
 
 
 def _reports_soon(case: TracedDatagram, switch: str, port: str) -> bool:
@@ -530,8 +530,8 @@ def _why_rejected(case: TracedDatagram, switch: str, port: str, config: Snooping
     return ""
 
 
-def _no_report(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
-    """Explain why the receiver's reports do not reach a switch."""
+def trace_missing_reports(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
+    """Explain why the receiver's reports do not reach a switch or a router interface."""
     if why := trace_no_reports(case):
         yield why
         return

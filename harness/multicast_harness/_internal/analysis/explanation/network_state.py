@@ -293,9 +293,10 @@ class NetworkState:
         return next((port.mtu for port in ports if port.name == end.port), self.switches[end.device].mtu)
 
     def domain(self, switch: str) -> frozenset[str]:
-        """Return a switch and all switches reachable from it, ignoring link state."""
+        """Return all switches in the network of a switch or a host, ignoring link state."""
+        start = self.hosts[switch].switch if switch in self.hosts else switch
         return frozenset(
-            breadth_first_search(switch, lambda name: (cable.far.device for cable in self.exits[name]))
+            breadth_first_search(start, lambda name: (cable.far.device for cable in self.exits[name]))
         )
 
     def reaches_real_switch(self, switch: str) -> bool:
@@ -544,8 +545,10 @@ class NetworkState:
     def behaviour(self, switch: str, at_s: float, protocol: str) -> SnoopingConfig | None:
         """Return a switch's snooping configuration for "igmp" or "mld" at time ``at_s``.
 
-        Return None if the protocol is MLD and the switch does not support MLD.
+        Return None if the protocol is MLD and the switch does not support MLD, or for a router.
         """
+        if switch in self.hosts:
+            return None
         dialect = Dialect(protocol)
         found = self.history.plan.switch(switch).behaviour.get(dialect)  # the initial configuration
         for step in self.until(at_s):

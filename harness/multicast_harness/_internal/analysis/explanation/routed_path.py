@@ -14,9 +14,12 @@ from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStr
 from multicast_harness._internal.plan.types.routing import stays_on_link
 from .firewalls import describe_programs, drops_routed_datagram
 from .model import Hop, HopKind
+from .reasons import cause_of_drop, consequence, is_transient
+from .router_members import lacks_join, trace_missing_join
 from .subject import TracedDatagram
 
 _LOCAL_GROUPS = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
+_MEMBERS = "RFC 7761 section 3.1"
 _TTL = "RFC 1812 section 5.3.1"
 
 
@@ -144,6 +147,9 @@ def router_hop(case: TracedDatagram, crossing: RouterCrossing, receiver: str = "
             "",
             f"the scenario does not route {case.group} {between}, and any routes from {programs} are unknown",
         )
+    onward = replace(case, receiver=receiver or case.receiver, destination="", enters_at=out.name)
+    if not why and case.stream.cast is Cast.MULTICAST and lacks_join(onward, out):
+        return _hop_without_join(onward, out)
     if not why and (firewall_rule := drops_routed_datagram(case, ingress, out, receiver or case.receiver)):
         why = f"drops the datagram {between} in its firewall (rule: {firewall_rule})"
     if not why and case.packet > out.mtu:
@@ -159,6 +165,23 @@ def router_hop(case: TracedDatagram, crossing: RouterCrossing, receiver: str = "
         unknown=unknown,
         rule=rule,
         cause=f"The router {router} {why}." if why else "",
+    )
+
+
+def _hop_without_join(case: TracedDatagram, out: PlanHost) -> Hop:
+    why = f"has no usable join for {case.group} on {out.interface}"
+    decision = f"the router {out.owner} {why}"
+    reasons = tuple(trace_missing_join(case, out))
+    return Hop(
+        kind=HopKind.ROUTER,
+        device=out.owner,
+        port=out.interface,
+        passes=False,
+        why=why,
+        because=tuple(map(str, reasons)),
+        rule=_MEMBERS,
+        cause=cause_of_drop(case.scene, decision, (*reasons, consequence(decision, statement=decision))),
+        is_transient=is_transient(reasons),
     )
 
 

@@ -16,10 +16,7 @@ from typing import assert_never
 from multicast_harness._internal.net.protocols.causes import NO_CAUSE, CauseKind
 from multicast_harness._internal.net.protocols.dialect import never_pruned
 from multicast_harness._internal.net.protocols.effects import (
-    ANY_SOURCE,
-    FilterMode,
     ForwardingMode,
-    SourceFilter,
     Table,
     TableChange,
     Unregistered,
@@ -33,7 +30,7 @@ from multicast_harness._internal.scenario.source.duration import text as seconds
 from ..observations.causes import in_brackets
 from ..observations.model import TableUpdate
 from ..observations.phrases import count, format_time, names
-from ..observations.switch_log import Tables
+from ..observations.switch_log import Tables, read_filter
 from . import rules
 from .members import trace_missing_member
 from .model import Hop, HopKind
@@ -145,17 +142,6 @@ def forwarding(switch: PlanSwitch, config: SnoopingConfig, tables: Tables) -> Fo
                 )
             )
     return plane
-
-
-def read_filter(text: str) -> SourceFilter:
-    """Parse a recorded source filter such as "include 10.77.0.3" or "exclude 10.77.0.3".
-
-    An empty string stands for a filter that accepts all sources.
-    """
-    if not text:
-        return ANY_SOURCE
-    mode, *sources = text.split()
-    return SourceFilter(mode=FilterMode(mode), sources=tuple(map(ip_address, sources)))
 
 
 def _summarise_tables(case: TracedDatagram, tables: Tables, plane: ForwardingTables) -> str:

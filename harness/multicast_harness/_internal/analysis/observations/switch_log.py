@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_right
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Iterator
 from dataclasses import dataclass, field
+from ipaddress import ip_address
 
+from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan
 from .model import Igmp, Mode, TableUpdate
 
@@ -81,6 +85,24 @@ class SwitchLog:
             mode=mode,
         )
 
+    def periods_without_member(
+        self, interface: str, group: Address, source: Address
+    ) -> Iterator[tuple[float, float]]:
+        """Yield the half-open periods in which a router interface has no member that wants a source."""
+        since_s: float | None = 0.0
+        name = str(group)
+        for event in self._events.get(interface, ()):
+            if not isinstance(event, TableUpdate) or event.group != name:
+                continue
+            is_wanted = event.present and read_filter(event.filter).passes(source)
+            if is_wanted and since_s is not None:
+                yield since_s, event.at_s
+                since_s = None
+            elif not is_wanted and since_s is None:
+                since_s = event.at_s
+        if since_s is not None:
+            yield since_s, math.inf
+
     def change_times(self, switch: str, from_s: float, until_s: float) -> tuple[float, ...]:
         """Return the times in [from_s, until_s] at which table entries were added or removed."""
         moments = (event.at_s for event in self.until(switch, until_s) if isinstance(event, TableUpdate))
@@ -108,6 +130,17 @@ class SwitchLog:
     def _sorted(self, switch: str, ports: Iterable[str]) -> tuple[str, ...]:
         order = self._order.get(switch, {})
         return tuple(sorted(ports, key=lambda port: (order.get(port, len(order)), port)))
+
+
+def read_filter(text: str) -> SourceFilter:
+    """Parse a recorded source filter such as "include 10.77.0.3" or "exclude 10.77.0.3".
+
+    An empty string stands for a filter that accepts all sources.
+    """
+    if not text:
+        return ANY_SOURCE
+    mode, *sources = text.split()
+    return SourceFilter(mode=FilterMode(mode), sources=tuple(map(ip_address, sources)))
 
 
 def _note(lines: dict[str, None], key: str, present: bool) -> None:

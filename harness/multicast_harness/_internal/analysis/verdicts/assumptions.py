@@ -42,6 +42,7 @@ from .model import Status, Verdict
 from .paths import networks_until
 from .races.random_outcomes import RandomOutcomes
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
+from .router_joins import static_route_assumptions
 from .vendor_defaults import Domain, Evaluated
 
 if TYPE_CHECKING:
@@ -78,6 +79,9 @@ class Selector:
         found = self.assumptions(verdict.expectation)
         if verdict.status is not Status.INCONCLUSIVE:
             found += tuple(self._races_of(verdict))
+        if verdict.status is Status.PASSED:
+            tool = _tool_of(self._plan, verdict.expectation)
+            found += tuple(static_route_assumptions(self._history, verdict.expectation, tool))
         return replace(verdict, assumptions=found)
 
     def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:

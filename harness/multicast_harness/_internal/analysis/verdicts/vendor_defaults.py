@@ -29,6 +29,7 @@ from multicast_harness._internal.net.wire.ethernet import multicast_mac
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.pim import Hello
 from multicast_harness._internal.plan.types.model import Action, ActionKind, PlanHost, PlanStream
+from multicast_harness._internal.plan.types.routing import following_interfaces
 from multicast_harness._internal.scenario.profiles import DataPlane
 from ..observations.history import History
 from .paths import egress_ports, networks_until, reachable_switches
@@ -283,8 +284,19 @@ class Domain:
         return any(source.is_unspecified for source in sources)
 
     @cached_property
+    def following_routers(self) -> dict[str, QuerierConfig]:
+        """The router interfaces whose routes follow memberships, with their querier configurations."""
+        names = following_interfaces(self._plan.routes)
+        hosts = (host for host in self._hosts if host.name in names and self.dialect in host.querier)
+        return {host.name: host.querier[self.dialect].config for host in hosts}
+
+    @cached_property
     def has_pim(self) -> bool:
-        """Whether a host sent a PIM hello."""
+        """Whether a host sent a PIM hello. A router's hellos matter only if it can lose the election."""
+        if self.following_routers and len(self.queriers) > len(self.following_routers):
+            return True
+        if any(route.downstream for route in self._plan.routes if route.goes_out in self.following_routers):
+            return True
         return any(action.forgery and isinstance(action.forgery.message, Hello) for action in self.actions)
 
     @cached_property

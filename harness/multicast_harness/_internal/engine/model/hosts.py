@@ -22,14 +22,13 @@ from multicast_harness._internal.net.protocols.effects import (
     FilterMode,
     Send,
     SourceFilter,
-    TableChange,
 )
 from multicast_harness._internal.net.protocols.firewall.frames import packet_from_frame, udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, Packet, State
 from multicast_harness._internal.net.protocols.host import NO_SOURCE, MembershipHost
 from multicast_harness._internal.net.protocols.host_config import HostConfig
 from multicast_harness._internal.net.protocols.interface_state import InterfaceFilters
-from multicast_harness._internal.net.protocols.querier import Querier
+from multicast_harness._internal.net.protocols.last_hop_router import LastHopRouter
 from multicast_harness._internal.net.wire.ethernet import is_addressed_to
 from multicast_harness._internal.net.wire.membership import Address, ControlFrame, Query
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
@@ -42,6 +41,7 @@ from multicast_harness._internal.plan.types.model import (
     PlanStream,
 )
 from ..common.forged_frames import frame_of
+from ..common.host_queriers import MembersChanged, QuerierRole
 from ..common.protocol_records import Journal
 from .cables import Datagram, DatagramType, LinkEnd
 from .event_queue import EventQueue
@@ -89,6 +89,7 @@ class Host:
             "_mld",
             "_only",
             "_queriers",
+            "_role",
             "_sockets",
             "_wakes_at_s",
             "_wants",
@@ -109,6 +110,7 @@ class Host:
         chance: Random,
         journal: Journal,
         arrived: Arrived,
+        on_members: MembersChanged,
         speed: float = 1.0,
     ) -> None:
         """Create a simulated host.
@@ -133,8 +135,10 @@ class Host:
         }
         self._igmp = machines.get(Dialect.IGMP)
         self._mld = machines.get(Dialect.MLD)
+        if plan.querier:
+            self._role = QuerierRole(plan.name, network.routes, on_members)
         self._queriers = {
-            dialect: Querier(querier.config, ports=(INTERFACE,)) for dialect, querier in plan.querier.items()
+            dialect: self._role.create(querier.config, INTERFACE) for dialect, querier in plan.querier.items()
         }
         self._has_queried: tuple[Dialect, ...] = ()
         self._wants = InterfaceFilters()
@@ -184,6 +188,11 @@ class Host:
     def stop_querier(self, dialect: Dialect) -> None:
         """Stop the host's IGMP or MLD querier."""
         self._carry_out_querier(dialect, self._queriers[dialect].stop(self._agenda.now))
+
+    def link_up(self) -> None:
+        """Notify the host's queriers that the link has come up."""
+        for dialect, querier in self._queriers.items():
+            self._carry_out_querier(dialect, self._role.link_up(querier, self._agenda.now))
 
     def join_own_groups(self) -> None:
         """Join the groups that the network stack joins automatically."""
@@ -296,7 +305,9 @@ class Host:
         host's own report.
         """
         dialect = Dialect.of_frame(frame)
-        return dialect is None or self._machine(dialect) is not None
+        if dialect is None or self._machine(dialect) is not None:
+            return True
+        return isinstance(self._queriers.get(dialect), LastHopRouter)
 
     def _receive_control(self, dialect: Dialect, frame: bytes, read: ControlFrame) -> None:
         machine = self._igmp if dialect is Dialect.IGMP else self._mld
@@ -349,10 +360,10 @@ class Host:
 
     def _carry_out_querier(self, dialect: Dialect, effects: Iterable[Effect]) -> None:
         for effect in effects:
-            if isinstance(effect, TableChange):
-                self._journal.changed(dialect, effect, self._agenda.now)
-            elif isinstance(effect, Send):
+            if isinstance(effect, Send):
                 self._query(dialect, effect.frame)
+            else:
+                self._role.record(self._journal, self._queriers[dialect], effect, self._agenda.now)
         next_s = self._queriers[dialect].next_deadline()
         if next_s is not None:
             self._wake_at(next_s)

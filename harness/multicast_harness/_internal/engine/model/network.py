@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.analysis.observations.model import Membership
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.net.protocols.effects import TableChange
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
 from multicast_harness._internal.plan.topology.next_hops import NextHops, Routes
 from multicast_harness._internal.plan.types.devices import HostCommand
@@ -108,14 +109,21 @@ class Network:
                 chance,
                 journal(host.name),
                 arrived,
+                self._update_members,
                 hosts_speed,
             )
             for host in sorted(plan.hosts, key=lambda host: host.switch)
         }
         self.hosts.update((host.name, hosts[host.name]) for host in plan.hosts)
+        flows.paths.routing = Routing(plan.routes)
         self._set_routes()
         for router in plan.linux_hosts:
             self._load_rules(router, plan.host(router).commands)
+
+    def _update_members(self, interface: str, change: TableChange) -> None:
+        assert change.group is not None
+        self.flows.changing(Dialect.of(change.group), change.group)
+        self.flows.paths.routing.update_members(interface, change)
 
     def _load_rules(self, router: str, commands: Sequence[HostCommand]) -> None:
         """Replace the firewall of a router with the rules that a sequence of commands loads."""
@@ -133,7 +141,6 @@ class Network:
         if any(host.node or host.prefix_length for host in plan.hosts):
             paths.use_routes(routes)
         if any(host.forwards for host in plan.hosts):
-            paths.routing = Routing(plan.routes)
             paths.next_hops = NextHops(plan.hosts, links)
         for host in plan.hosts:
             if host.strict_reverse_path:
@@ -245,6 +252,7 @@ class Network:
         if gains_carrier and host is not None and host.is_native:
             # When the carrier comes up, the kernel resends MLD reports but not IGMP reports.
             host.rejoin((Dialect.MLD,), carrier=True)
+            host.link_up()
 
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
         """Replace the egress impairments of the given link ends."""

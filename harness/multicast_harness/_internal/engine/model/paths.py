@@ -168,7 +168,7 @@ class Paths:
             return
         came_in = self._hosts[router].plan
         firewall = self.firewalls.get(came_in.owner)
-        for name, threshold in self.routing.thresholds(router, kind.group).items():
+        for name, threshold in self.routing.thresholds(router, kind.group, kind.source).items():
             out = self._hosts[name]
             # The rules come before the TTL, because a rule can raise it.
             if firewall is not None and not firewall.passes(kind, came_in, out.plan):

@@ -157,7 +157,10 @@ class Querier:
             read = self._config.dialect.parse(frame)
         except Malformed:
             return []
-        if read is None or not self._running:
+        return [] if read is None else self._receive_parsed(port, read, now)
+
+    def _receive_parsed(self, port: str, read: membership.ControlFrame, now: float) -> list[Effect]:
+        if not self._running:
             return []
         if isinstance(read.message, membership.Query):
             valid = self._config.dialect.can_query_from(read.source) or read.source.is_unspecified

@@ -99,6 +99,11 @@ class QuerierConfig:
         return self.robustness * self.query_interval_s + self.max_response_s / 2
 
     @property
+    def membership_interval_s(self) -> float:
+        """Group Membership Interval (RFC 3376 section 8.4)."""
+        return self.robustness * self.query_interval_s + self.max_response_s
+
+    @property
     def last_member_time_s(self) -> float:
         """The last member query time: the time from a leave message until a group without members expires.
 

@@ -30,6 +30,13 @@ def destination_and_hops(frame: bytes) -> tuple[Address, int]:
     return IPv6Address(bytes(frame[_DESTINATION6_AT : _DESTINATION6_AT + 16])), frame[_HOPS_AT]
 
 
+def source_of(frame: bytes) -> Address:
+    """Return the source address, which precedes the destination. Raises Malformed if the frame is not IP."""
+    if _kind(frame) == ETHERTYPE_IPV4:
+        return address_of(bytes(frame[_DESTINATION_AT - 4 : _DESTINATION_AT]))
+    return IPv6Address(bytes(frame[_DESTINATION6_AT - 16 : _DESTINATION6_AT]))
+
+
 def forwarded(frame: bytes, mac: bytes) -> bytes:
     """Rewrite a frame as a router does when forwarding it from an interface with the given MAC address.
 

@@ -44,6 +44,7 @@ from ..types.model import (
     PlanStream,
     PlanSwitch,
 )
+from ..types.routing import Forwarding
 from ..types.tools import PlanTool
 from .keys import to_keys
 
@@ -416,9 +417,10 @@ def _route(route: PlanRoute, plan: Plan) -> str:
     groups = "all groups" if route.first is None else f"{route.first} to {route.last}"
     groups = str(route.first) if route.first is not None and route.first == route.last else groups
     above = f", with a TTL above {route.ttl_threshold}" if route.ttl_threshold > 1 else ""
+    joined = ", if a host has joined" if route.forwarding is Forwarding.MEMBERS else ""
     return (
         f"{ingress.node or ingress.name} forwards from {ingress.interface} to {out.interface}: "
-        f"{groups}{above}"
+        f"{groups}{above}{joined}"
     )
 
 

@@ -1,7 +1,7 @@
 """Routers with several interfaces, and the traffic that they forward between those interfaces.
 
 As with nodes, each interface is a host in the plan: r1 is the first interface and r1.eth1 is another. A
-router forwards unicast between all of its networks. It forwards multicast according to its static routes and
+router forwards unicast between all of its networks. It forwards multicast according to its routes and
 decrements the TTL (RFC 1812 section 5.3.1). Link-local groups are never forwarded, regardless of TTL (RFC
 5771 section 4, and RFC 4291 section 2.7 for IPv6). This module has no side effects.
 """
@@ -9,17 +9,18 @@ decrements the TTL (RFC 1812 section 5.3.1). Link-local groups are never forward
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.scenario.group_ranges import bounds
 from multicast_harness._internal.scenario.sections.network import Network, Router
+from multicast_harness._internal.scenario.sections.queriers import Querier
 from multicast_harness._internal.scenario.sections.routes import MulticastRoute
 from ..resolve.device_names import interface_name
 from ..resolve.names import ErrorCollector, Loc
 from ..types.devices import PlanHost, PlanLink
 from ..types.multicast_paths import find_domains
-from ..types.routing import PlanRoute
+from ..types.routing import Forwarding, PlanRoute
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -52,15 +53,25 @@ def list_router_interfaces(network: Network) -> tuple[RouterInterface, ...]:
             own = {key: getattr(connected, key) for key in type(connected).model_fields}
             inherited = {key for key in ("querier", "mld_querier") if own[key] is None}
             changed = {key: value for key, value in own.items() if key not in inherited}
+            entry = router.model_copy(update={"nics": None, "routes": False, **changed})
             interface = RouterInterface(
                 name=name if index == 0 else interface_name(name, nic),
-                entry=router.model_copy(update={"nics": None, "routes": False, **changed}),
+                entry=_with_pim_defaults(entry) if router.forwarding == "members" else entry,
                 loc=(*loc, "nics", nic),
                 interface=nic,
                 node="" if index == 0 else name,
             )
             (others if index else first).append(interface)
     return (*first, *others)
+
+
+def _with_pim_defaults(entry: Router) -> Router:
+    """Default to IGMPv3 and an MLD querier, which a router needs to learn sources and IPv6 members."""
+    querier = Querier() if entry.querier is True else entry.querier
+    if isinstance(querier, Querier) and querier.version is None:
+        querier = querier.model_copy(update={"version": 3})
+    mld_querier = entry.mld_querier if "mld_querier" in entry.model_fields_set else True
+    return entry.model_copy(update={"querier": querier, "mld_querier": mld_querier})
 
 
 # --- route resolution ---------------------------------------------------------------------------------------
@@ -95,7 +106,29 @@ def plan_routes(
         if _forms_loop(route, routes, switches, domains):
             mistakes.add(loc, _loop_message(route, switches))
             break
-    return routes
+    entries = {interface.name: interface.entry for interface in list_router_interfaces(network)}
+    return tuple(_with_forwarding(route, entries, switches, domains) for route in routes)
+
+
+def _with_forwarding(
+    route: PlanRoute,
+    entries: Mapping[str, Router],
+    switches: Mapping[str, str],
+    domains: Mapping[str, frozenset[str]],
+) -> PlanRoute:
+    """Apply the ``forwarding`` setting to a route. ``entries`` has the settings of each router interface."""
+    entry = entries[route.goes_out]
+    if entry.forwarding == "static":
+        return route
+    if entry.forwarding is None:
+        is_default = entry.querier if isinstance(entry.querier, bool) else entry.querier.version is None
+        return replace(route, forwarding=Forwarding.ASSUMED_STATIC, has_assumed_version=is_default)
+    domain = domains[switches[route.goes_out]]
+    downstream = []
+    for name, other in entries.items():
+        if name != route.goes_out and other.forwarding == "members" and switches.get(name) in domain:
+            downstream.append(name)
+    return replace(route, forwarding=Forwarding.MEMBERS, downstream=tuple(downstream))
 
 
 def _resolved(written: MulticastRoute, names: Mapping[str, str]) -> Iterator[PlanRoute]:

@@ -376,6 +376,13 @@ class Router(Strict):
             "is always routed."
         ),
     )
+    forwarding: Literal["static", "members"] | None = Field(
+        None,
+        description=(
+            'With "members", the routes forward only the traffic that a host has joined, like a PIM router. '
+            'With "static", they need no join. By default, they are assumed to be static.'
+        ),
+    )
     vlan: VlanId | None = Field(None, description=_ACCESS)
     tagged: _Tagged = Field(False, description=_TAGGED)
     address: HostAddress | None = Field(
@@ -405,6 +412,8 @@ class Router(Strict):
 
     @model_validator(mode="after")
     def _check_routes(self) -> Self:
+        if self.forwarding and "routes" not in self.model_fields_set:
+            raise ValueError('"forwarding" has no effect without multicast routes; add "routes: on"')
         if self.nics is None:
             if self.routes:
                 raise ValueError(

@@ -1,8 +1,4 @@
-"""Scenario models for multicast forwarding on routers: enabled for all groups, or by static routes.
-
-PIM is not modelled. Like the static routes that an administrator configures, the modelled routes forward
-traffic whether or not there are receivers.
-"""
+"""Scenario models for multicast forwarding on routers: enabled for all groups, or by a list of routes."""
 
 from typing import Annotated, Any
 

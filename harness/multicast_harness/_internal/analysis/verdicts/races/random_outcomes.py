@@ -35,6 +35,7 @@ from multicast_harness._internal.plan.types.model import (
     ExpectStop,
     Plan,
 )
+from multicast_harness._internal.plan.types.routing import following_interfaces
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 from multicast_harness._internal.scenario.profiles import DataPlane
@@ -195,6 +196,9 @@ class RandomOutcomes:
                 return bool(domain.queriers)
             # A lost message matters once a step needs a new entry, or an old entry can have expired.
             has_step = any(from_s < action.at_s < end_s for action in domain.actions)
+            for router in domain.following_routers.values():
+                if has_step or router.membership_interval_s < evaluated.until_s:
+                    return True
             for switch in domain.switches.values():
                 can_expire = any(
                     0 < item.membership_interval_s < evaluated.until_s for item in switch.configs
@@ -277,12 +281,15 @@ class RandomOutcomes:
             latest_s = response.latest_s or response.earliest_s + delay_s
             if update.at_s > latest_s or response.earliest_s > evaluated.until_s:
                 continue
-            if not _is_relevant(update.switch, evaluated, domain):
+            is_router = update.switch in domain.following_routers
+            if not is_router and not _is_relevant(update.switch, evaluated, domain):
                 continue
             if any(
                 response.earliest_s < at_s < latest_s for at_s in _deadlines_s(expectation, evaluated, update)
             ):
                 yield "response-time"
+            if is_router:
+                continue
             if latest_s > evaluated.from_s and self._needs_to_expire_last(expectation, update, domain):
                 yield "expiry-order"
             query_round = (update.switch, update.group, latest_s)
@@ -296,8 +303,9 @@ class RandomOutcomes:
     @cached_property
     def _responses(self) -> list[DelayedUpdate]:
         responses: list[DelayedUpdate] = []
-        for switch, dialect in product(self._plan.switches, Dialect):
-            responses += delayed_updates(self._history, switch, dialect)
+        devices = (*(switch.name for switch in self._plan.switches), *following_interfaces(self._plan.routes))
+        for device, dialect in product(devices, Dialect):
+            responses += delayed_updates(self._history, device, dialect)
         return responses
 
     @cached_property

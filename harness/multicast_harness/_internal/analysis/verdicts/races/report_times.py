@@ -11,7 +11,6 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
 from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.plan.types.model import PlanSwitch
 
 _REPETITION_S = {
     (Dialect.IGMP, "report v1"): 10.0,
@@ -38,14 +37,14 @@ class DelayedUpdate:
     latest_s: float | None = None
 
 
-def delayed_updates(history: History, switch: PlanSwitch, dialect: Dialect) -> Iterator[DelayedUpdate]:
+def delayed_updates(history: History, device: str, dialect: Dialect) -> Iterator[DelayedUpdate]:
     """Yield the member entries that appear after a query, or that expire after a delayed report."""
     steps_s = {action.at_s for action in history.plan.actions}
-    intervals_s = _membership_intervals_s(history, switch, dialect)
+    intervals_s = _membership_intervals_s(history, device, dialect)
     queries_s: list[float] = []
     reports: dict[tuple[str, str], Igmp] = {}
     joins: dict[tuple[str, str], Igmp] = {}
-    for event in history.switches.until(switch.name, math.inf):
+    for event in history.switches.until(device, math.inf):
         if not isinstance(event, Igmp | TableUpdate) or event.protocol != dialect.value:
             continue
         entry = (event.port, event.group)
@@ -76,8 +75,12 @@ def _after_query(update: TableUpdate, queries_s: list[float], age_s: float) -> I
         yield DelayedUpdate(update=update, earliest_s=queries_s[count - 1] + age_s)
 
 
-def _membership_intervals_s(history: History, switch: PlanSwitch, dialect: Dialect) -> list[float]:
-    """Return every membership interval that a switch has during the run."""
-    behaviours = [action.behaviour for action in history.plan.actions if action.target == switch.name]
-    behaviours.append(switch.behaviour)
+def _membership_intervals_s(history: History, device: str, dialect: Dialect) -> list[float]:
+    """Return every membership interval that a switch or a router interface has during the run."""
+    plan = history.plan
+    if any(route.goes_out == device for route in plan.routes):
+        querier = plan.host(device).querier.get(dialect)
+        return [] if querier is None else [querier.config.membership_interval_s]
+    behaviours = [action.behaviour for action in plan.actions if action.target == device]
+    behaviours.append(plan.switch(device).behaviour)
     return sorted({item[dialect].membership_interval_s for item in behaviours if dialect in item})

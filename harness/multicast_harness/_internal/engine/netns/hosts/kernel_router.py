@@ -1,4 +1,4 @@
-"""Program the kernel's multicast forwarding from a router's static routes, as smcroute does.
+"""Program the kernel's multicast forwarding from a router's routes, as smcroute does.
 
 The kernel forwards each (source, group) pair from one interface, and applies the router's firewall, reverse
 path filter and queueing disciplines. The structures are those of linux/mroute.h and linux/mroute6.h.
@@ -58,6 +58,8 @@ class KernelRouter:
         self._names = [host.name for host in interfaces]
         self._routing = routing
         self._loop = loop
+        self._ingress: dict[Address, dict[Address, str]] = {}
+        """The ingress interface of each forwarding entry, by group and source."""
         family, protocol = _SOCKETS[version]
         self._socket = socket.socket(family, socket.SOCK_RAW | socket.SOCK_NONBLOCK, protocol)
         loop.watch(self._socket.fileno(), self._read)
@@ -71,9 +73,15 @@ class KernelRouter:
 
     def add_entry(self, source: Address, group: Address, ingress: str) -> None:
         """Forward a source's datagrams to a group if they arrive on the interface ``ingress``."""
-        thresholds = self._routing.thresholds(ingress, group)
+        self._ingress.setdefault(group, {})[source] = ingress
+        thresholds = self._routing.thresholds(ingress, group, source)
         request = self._entry(source, group, self._names.index(ingress), thresholds)
         self._socket.setsockopt(_LEVELS[self._version], _ADD_ENTRY, request)
+
+    def update_entries(self, group: Address) -> None:
+        """Replace the egress interfaces in the entries of a group, after its members have changed."""
+        for source, ingress in self._ingress.get(group, {}).items():
+            self.add_entry(source, group, ingress)
 
     def _entry(self, source: Address, group: Address, ingress: int, thresholds: Mapping[str, int]) -> bytes:
         if self._version == 4:

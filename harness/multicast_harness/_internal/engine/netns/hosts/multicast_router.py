@@ -1,4 +1,4 @@
-"""Forward multicast along the static routes of a plan.
+"""Forward multicast along the routes of a plan.
 
 The kernel forwards wherever it can. Many kernels lack CONFIG_IP_MROUTE, and the lab then forwards the frames
 itself. Unicast is always routed by the kernel (see ``Fabric``).
@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager
 
+from multicast_harness._internal.net.protocols.effects import TableChange
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.devices import HostCommand
@@ -27,7 +28,7 @@ class MulticastRouters:
         self._plan = plan
         self._loop = loop
         self._enter = enter
-        self._routing = Routing(plan.routes)
+        self.routing = Routing(plan.routes)
         self._names = tuple(dict.fromkeys(plan.host(route.came_in).owner for route in plan.routes))
         self._in_kernel: dict[tuple[str, int], KernelRouter] = {}
         self.in_userspace: dict[str, UserspaceRouter] = {}
@@ -37,13 +38,13 @@ class MulticastRouters:
 
     def _open(self, name: str) -> None:
         interfaces = self._plan.interfaces_of(name)
-        routes = [route for host in interfaces for route in self._routing.at(host.name)]
+        routes = [route for host in interfaces for route in self.routing.at(host.name)]
         unsupported = []
         with self._enter(name):
             for version in (4, 6) if interfaces[0].address6 else (4,):
                 if can_forward(version, interfaces, routes):
                     self._in_kernel[name, version] = KernelRouter(
-                        version, interfaces, self._routing, self._loop
+                        version, interfaces, self.routing, self._loop
                     )
                     self._add_planned_entries(name, version)
                 else:
@@ -51,7 +52,7 @@ class MulticastRouters:
             if unsupported:
                 rules = ForwardingRules(self._plan, name, self._loop)
                 self.in_userspace[name] = UserspaceRouter(
-                    unsupported, interfaces, self._routing, rules, self._loop
+                    unsupported, interfaces, self.routing, rules, self._loop
                 )
 
     def _add_planned_entries(self, name: str, version: int) -> None:
@@ -69,6 +70,13 @@ class MulticastRouters:
                 for source in addresses:
                     self._in_kernel[name, version].add_entry(source, stream.group, interfaces[0])
 
+    def update_members(self, interface: str, change: TableChange) -> None:
+        """Follow a change in the membership table of an interface, which can affect upstream routers too."""
+        assert change.group is not None
+        self.routing.update_members(interface, change)
+        for router in self._in_kernel.values():
+            router.update_entries(change.group)
+
     def follow_commands(self, name: str, commands: Sequence[HostCommand]) -> None:
         """Update the rules of a router from all commands that it has run since it booted."""
         if name in self.in_userspace:
@@ -81,7 +89,7 @@ class MulticastRouters:
             router.close()
             with self._enter(name):
                 interfaces = self._plan.interfaces_of(name)
-                self._in_kernel[name, version] = KernelRouter(version, interfaces, self._routing, self._loop)
+                self._in_kernel[name, version] = KernelRouter(version, interfaces, self.routing, self._loop)
 
     def reopen(self, host: PlanHost) -> None:
         """Move a router's sockets to its new namespace. Does nothing for its further interfaces."""

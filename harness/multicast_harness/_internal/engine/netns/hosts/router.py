@@ -12,10 +12,10 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.host_queriers import QuerierRole
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.dialect import Dialect
-from multicast_harness._internal.net.protocols.effects import Effect, Send, TableChange
-from multicast_harness._internal.net.protocols.querier import Querier
+from multicast_harness._internal.net.protocols.effects import Effect, Send
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.net.sockets.bpf import CONTROL_FRAMES
 from multicast_harness._internal.net.sockets.groups import sockaddr
@@ -56,6 +56,7 @@ class RouterQuerier:
         loop: Loop,
         clock: Clock,
         emit: Emit,
+        role: QuerierRole,
         *,
         dialect: Dialect = Dialect.IGMP,
         may_have_rules: bool = False,
@@ -68,9 +69,9 @@ class RouterQuerier:
         self._loop = loop
         self._journal = LabJournal(router.name, clock, emit)
         self._interface = interface_of(router)
-        self._machine = Querier(
-            clamp_last_member_interval(querier.config.scaled(clock.speed)), ports=(self._interface,)
-        )
+        self._role = role
+        config = clamp_last_member_interval(querier.config.scaled(clock.speed))
+        self._machine = role.create(config, self._interface, clock.speed)
         self._router = router
         self._alarm = Alarm(loop, lambda due_s: self._carry_out(self._machine.tick(due_s)))
         # The stack would replace an unspecified source address.
@@ -100,9 +101,17 @@ class RouterQuerier:
 
     def start(self) -> None:
         """Start the querier."""
+        self._clear_error()
+        self._carry_out(self._machine.start(self._loop.now()))
+
+    def link_up(self) -> None:
+        """Notify the querier that its link has come up."""
+        self._clear_error()
+        self._carry_out(self._role.link_up(self._machine, self._loop.now()))
+
+    def _clear_error(self) -> None:
         # If the interface has just been down, as during a boot, the pending error would fail the first query.
         self._tap.socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
-        self._carry_out(self._machine.start(self._loop.now()))
 
     def stop(self) -> None:
         """Stop the querier."""
@@ -115,13 +124,10 @@ class RouterQuerier:
 
     def _carry_out(self, effects: Iterable[Effect]) -> None:
         for effect in effects:
-            match effect:
-                case Send():
-                    self.has_queried = self._send(effect) or self.has_queried or self._may_be_blocked
-                case TableChange():
-                    self._journal.changed(self._dialect, effect, self._loop.now())
-                case _:
-                    pass
+            if isinstance(effect, Send):
+                self.has_queried = self._send(effect) or self.has_queried or self._may_be_blocked
+            else:
+                self._role.record(self._journal, self._machine, effect, self._loop.now())
         self._alarm.set(self._machine.next_deadline())
 
     def _send(self, effect: Send) -> bool:

@@ -24,7 +24,7 @@ from multicast_harness._internal.net.sockets.packet import (
     newly_dropped,
 )
 from multicast_harness._internal.net.wire.malformed import Malformed
-from multicast_harness._internal.net.wire.routed import destination_and_hops, forwarded
+from multicast_harness._internal.net.wire.routed import destination_and_hops, forwarded, source_of
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.model import PlanHost
 from multicast_harness._internal.plan.types.routing import Routing
@@ -70,7 +70,7 @@ class UserspaceRouter:
         if group.version not in self._versions:
             return
         # The rules come before the TTL, because a rule can raise it.
-        for egress, threshold in self._routing.thresholds(ingress, group).items():
+        for egress, threshold in self._routing.thresholds(ingress, group, source_of(frame)).items():
             if self.rules.permit(frame, self._devices[ingress], self._devices[egress]) and hops > threshold:
                 with suppress(OSError):  # the interface is down, or the frame exceeds its MTU
                     self._sockets[egress].send(offload_header + forwarded(frame, self._macs[egress]))

@@ -112,8 +112,8 @@ class Devices:
         self._trees = NativeTrees(plan, self._fabric, self._switches, loop, clock, emit)
         self._guards = StormGuards(plan, self._fabric, loop, clock, emit)
         self._partitions = Partitions(plan, self._fabric, loop)
-        self._helpers = HostHelpers(plan, loop, clock, self.enter_host)
-        self._bonds = KernelBonds(plan, self._real.bonds, self._fabric, self._helpers, loop, clock, emit)
+        self.helpers = HostHelpers(plan, loop, clock, self.enter_host)
+        self._bonds = KernelBonds(plan, self._real.bonds, self._fabric, self.helpers, loop, clock, emit)
         self._vxlans = {vxlan.name: vxlan for vxlan in plan.vxlans}
         self._behaviours = {
             (dialect, switch.name): behaviour
@@ -156,7 +156,7 @@ class Devices:
         self._live_ports.negotiate(self._cables.relay.forward_for)
         self._bonds.start(self._cables)
         self._trees.converge(self._cables.relay.forward_for)
-        self._helpers.create(self._emit, runs_programs=self.runs_programs)
+        self.helpers.create(self._emit, runs_programs=self.runs_programs)
         for router in self._plan.routers:
             self._follow_commands(router.name)
         self._wait_for_addresses(self._plan.hosts)
@@ -223,7 +223,7 @@ class Devices:
                 self._loop.wait_until(driver.has_begun, self._loop.now() + _FIRST_QUERY_TIMEOUT_S)
         for querier in self._at_start():
             if self._plan.host(querier[1]).switch in names:
-                self._helpers.queriers[querier].start()
+                self.helpers.queriers[querier].start()
 
     def announce_over_vxlans(self) -> None:
         """Send one broadcast from each host on a VXLAN, so that the hypervisors learn where each host is."""
@@ -235,7 +235,7 @@ class Devices:
     def close(self) -> None:
         """Remove all of the lab's devices in reverse order of creation."""
         self._bonds.close()
-        self._helpers.close()
+        self.helpers.close()
         self._state.close()
         self._live_ports.close()
         self._trees.close()
@@ -311,7 +311,7 @@ class Devices:
         """Return whether every initially enabled querier on a host has sent a query or lost the querier
         election.
         """
-        up = (self._helpers.queriers[key] for key in self._at_start() if self._plan.host(key[1]).up)
+        up = (self.helpers.queriers[key] for key in self._at_start() if self._plan.host(key[1]).up)
         return all(querier.is_settled for querier in up)
 
     def longest_start_delay_s(self) -> float:
@@ -321,7 +321,7 @@ class Devices:
 
     def describe_pending_queriers(self) -> str:
         """Describe the hosts that have not sent a query yet, for use in a timeout message."""
-        silent = [key[1] for key in self._at_start() if not self._helpers.queriers[key].is_settled]
+        silent = [key[1] for key in self._at_start() if not self.helpers.queriers[key].is_settled]
         return f"the first query from {', '.join(dict.fromkeys(silent))}"
 
     def _at_start(self) -> tuple[tuple[Dialect, str], ...]:
@@ -351,7 +351,7 @@ class Devices:
         if not any(config is not None and config.snooping for config in mld):
             return
         for host in self._plan.hosts:
-            emulated = self._helpers.emulated.get(host.name)
+            emulated = self.helpers.emulated.get(host.name)
             if emulated is None:
                 if not self._state.has_commands(host):
                     self._fabric.renew_addresses(host.name)
@@ -383,7 +383,7 @@ class Devices:
         """
         for switch in self._switches.values():
             switch.report_drops()
-        for reader_name, reader in (("the relay", self._cables), ("a router", self._helpers.routers)):
+        for reader_name, reader in (("the relay", self._cables), ("a router", self.helpers.routers)):
             if reader is not None and (lost := reader.newly_dropped()):
                 self._emit(
                     HostDisturbance(at_s=self._clock.now(), what="socket", count=lost, host=reader_name)
@@ -415,8 +415,8 @@ class Devices:
         if self._cables is not None:
             self._cables.reconfigure(self._plan)
         self._live_ports.reconfigure(live_ports)
-        if self._helpers.routers is not None:
-            self._helpers.routers.forget_sources()
+        if self.helpers.routers is not None:
+            self.helpers.routers.forget_sources()
 
     def _set_link_local(self, switch: str, address: Address) -> None:
         """Set or remove the link-local address from which a kernel bridge sends MLD queries."""
@@ -429,7 +429,7 @@ class Devices:
 
     def set_querier(self, host: str, dialect: Dialect, *, on: bool) -> None:
         """Start or stop a host's querier."""
-        querier = self._helpers.queriers.get((dialect, host))
+        querier = self.helpers.queriers.get((dialect, host))
         if querier is None:
             msg = f"{host} is not a host with an {dialect.name} querier"
             raise LabError(msg)
@@ -437,7 +437,7 @@ class Devices:
 
     def forge(self, host: str, forgery: Forgery) -> None:
         """Send a forged packet from a host."""
-        self._helpers.forger(host).send(forgery)
+        self.helpers.forger(host).send(forgery)
 
     def run_commands(self, host: str, commands: Sequence[HostCommand]) -> None:
         """Run native commands on a host. Raises RuleRejectedError if a command fails."""
@@ -450,8 +450,8 @@ class Devices:
                 self.on_commands(host)
 
     def _follow_commands(self, host: str) -> None:
-        if self._helpers.routers is not None:
-            self._helpers.routers.follow_commands(host, self._state.commands_of(host))
+        if self.helpers.routers is not None:
+            self.helpers.routers.follow_commands(host, self._state.commands_of(host))
 
     def change_membership(self, node: str, stream: PlanStream, *, joined: bool) -> None:
         """Notify a node's emulated network stack and VXLAN endpoint, if present, that the node has joined or
@@ -473,9 +473,9 @@ class Devices:
         The filter is passed to the node's emulated network stack and to the helper that resends membership
         reports after a bond failover, if the node has either. A filter of None leaves the group.
         """
-        if (bonded := self._helpers.bonded.get(node)) is not None:
+        if (bonded := self.helpers.bonded.get(node)) is not None:
             bonded.want(number, group, wanted)
-        if (host := self._helpers.emulated.get(node)) is not None:
+        if (host := self.helpers.emulated.get(node)) is not None:
             host.want(number, group, wanted)
 
     def sources_of(self, node: str, stream: PlanStream) -> tuple[Address, ...]:
@@ -495,6 +495,7 @@ class Devices:
         initial query on that port.
         """
         ports = [end for end in ends if end.device in self._switches]
+        returning = [end for end in ports if up and not self._fabric.is_up(end.device, end.port)]
         for end in ports:
             self._fabric.set_link(end.device, end.port, up=up)
         self._partitions.follow_links()
@@ -507,6 +508,7 @@ class Devices:
             if self._live_ports.adapter_at(end) is None:
                 notify = partial(self._switches[end.device].port_changed, end.port, up=up)
                 self._bonds.when_in_effect((end.device, end.port), notify, up=up)
+        self.helpers.links_up(returning)
 
     def _will_forward(self, port: End) -> bool:
         """Return False if a port that has come up waits for a spanning tree or for a host's commands."""
@@ -541,7 +543,7 @@ class Devices:
         self._state.set_up_again(name)
         self._cables.renew(name)
         for host in self._plan.interfaces_of(name):
-            self._helpers.reopen(host)
+            self.helpers.reopen(host)
             for vxlan in self._switches.values():
                 if isinstance(vxlan, VxlanSwitch):
                     vxlan.create_endpoint(host.name)
@@ -575,7 +577,7 @@ class Devices:
         self._bonds.interrupt_lacp(name)
         self._neighbours.add_to((name,))
         self._state.restore_routes(host)
-        if (emulated := self._helpers.emulated.get(name)) is not None:
+        if (emulated := self.helpers.emulated.get(name)) is not None:
             emulated.rejoin()
 
     def replaces(self, action: Action) -> bool:
@@ -589,9 +591,9 @@ class Devices:
         driver, carrying = self._switches[bond], tuple(ports)
         if isinstance(driver, BondDriver):
             driver.carry(carrying)
-        for node in self._helpers.behind(bond) if carrying else ():
-            self._helpers.announce(node)
+        for node in self.helpers.behind(bond) if carrying else ():
+            self.helpers.announce(node)
 
     def report_again(self, host: str) -> None:
         """Make a host report all its memberships immediately."""
-        self._helpers.report_again(host)
+        self.helpers.report_again(host)

@@ -6,15 +6,16 @@ reports after a bond failover, and multicast routers.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from contextlib import AbstractContextManager
 
 from multicast_harness._internal.analysis.observations.model import UserspaceRouting
 from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.host_queriers import QuerierRole
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.settings.hosts import mld_version
-from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanHost
+from multicast_harness._internal.plan.types.model import ActionKind, End, Plan, PlanHost
 from ..hosts.emulated_host import EmulatedHost
 from ..hosts.failover_reports import FailoverReporter
 from ..hosts.multicast_router import MulticastRouters
@@ -43,6 +44,7 @@ class HostHelpers:
     def create(self, emit: Emit, *, runs_programs: bool = False) -> None:
         """Create the helpers that the plan needs. With ``runs_programs``, any host may get a firewall."""
         plan, loop, clock = self._plan, self._loop, self._clock
+        self.routers = MulticastRouters(plan, loop, self._enter)
         behind_bonds = {
             name for switch in plan.switches if switch.is_bond for name in self.behind(switch.name)
         }
@@ -57,17 +59,24 @@ class HostHelpers:
                     self.bonded[name] = FailoverReporter(host, prefix_length, mld_version(plan, host))
                 for dialect in host.querier:
                     may_have_rules = runs_programs or host.owner in plan.linux_hosts
+                    role = QuerierRole(name, plan.routes, self.routers.update_members)
                     self.queriers[dialect, name] = RouterQuerier(
-                        host, loop, clock, emit, dialect=dialect, may_have_rules=may_have_rules
+                        host, loop, clock, emit, role, dialect=dialect, may_have_rules=may_have_rules
                     )
                 if host.emulated:
                     self.emulated[name] = EmulatedHost(host, loop, clock, plan.seed)
         for action in plan.actions:
             if action.kind is ActionKind.FORGE:
                 self.forger(action.target)
-        self.routers = MulticastRouters(plan, loop, self._enter)
         for name in self.routers.in_userspace:
             emit(UserspaceRouting(at_s=0.0, host=name))
+
+    def links_up(self, ports: Container[End]) -> None:
+        """Notify the queriers of the hosts on some switch ports that their links have come up."""
+        for (_, name), querier in self.queriers.items():
+            host = self._plan.host(name)
+            if End(device=host.switch, port=host.port) in ports:
+                querier.link_up()
 
     def forger(self, host: str) -> Forger:
         """Return a host's sender of forged frames, which is created on first use."""

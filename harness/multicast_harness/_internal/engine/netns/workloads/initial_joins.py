@@ -38,6 +38,8 @@ from multicast_harness._internal.plan.types.model import (
     PlanSwitch,
     Port,
 )
+from multicast_harness._internal.plan.types.multicast_paths import find_domains
+from multicast_harness._internal.plan.types.routing import following_interfaces, stays_on_link
 from ..network.devices import Devices
 from ..recording.clock import Clock
 from ..switches.kernel_bridge import KernelBridge
@@ -137,6 +139,7 @@ class InitialJoins:
         if len(joins) > _MAX_FLOODED_JOINS and not self._old_versions_asked():
             self._wait_for(certain, self._is_reported, "the hosts to repeat their reports for")
         self._wait_for_uncertain_joins([join for join in joined if not self._is_certain(*join)])
+        self._wait_for_routers(joined)
         return learning_s
 
     # --- waiting ------------------------------------------------------------------------------------------
@@ -159,6 +162,22 @@ class InitialJoins:
             )
 
         self._loop.wait_for(all_done, _LIMIT_S + self.patience_s, missing)
+
+    def _wait_for_routers(self, joins: list[Join]) -> None:
+        """Wait briefly until the routers that follow memberships have learned the joins in their networks."""
+        routers = self._devices.helpers.routers
+        expected = []
+        for interface in map(self._plan.host, following_interfaces(self._plan.routes)):
+            domain = find_domains((interface.switch,), self._plan.links)[interface.switch]
+            for host, stream in joins:
+                if host.up and interface.up and host.switch in domain and not stays_on_link(stream.group):
+                    sources = self._devices.sources_of(host.name, stream)
+                    expected.append((interface.name, stream.group, sources))
+        if routers is not None and expected:
+            deadline_s = self._loop.now() + _MIN_REPORT_WAIT_S
+            self._loop.wait_until(
+                lambda: all(routers.routing.has_member(*join) for join in expected), deadline_s
+            )
 
     def _wait_for_uncertain_joins(self, joins: list[Join]) -> None:
         """Wait up to ``patience_s`` for joins that the switches may or may not learn.

@@ -1,0 +1,103 @@
+"""Find the passes that depend on a static route, because the router had no usable join for the traffic."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import permutations, product
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
+from multicast_harness._internal.plan.types.model import Cast, Expectation, ExpectReport, PlanStream, Subject
+from multicast_harness._internal.plan.types.multicast_paths import find_domains, routed_streams
+from multicast_harness._internal.plan.types.routing import Forwarding, PlanRoute
+from multicast_harness._internal.plan.types.tools import PlanTool
+from ..observations.history import History
+from ..observations.schedule import due
+from .host_load import end_time_s
+from .pairs import Pair, select
+from .paths import networks_until
+
+_JOIN_LATENCY_S, _JOIN_LATENCY_REAL_S = 1.0, 0.05
+"""The time for which a report may be under way, in scenario time and in real time. The longer one applies."""
+
+
+def static_route_assumptions(
+    history: History, expectation: Expectation, tool: PlanTool | None
+) -> Iterator[Assumption]:
+    """Yield an assumption for each last-hop router that delivered a group for which it had no usable join."""
+    plan, until_s = history.plan, end_time_s(expectation)
+    routes = [route for route in plan.routes if route.forwarding is Forwarding.ASSUMED_STATIC]
+    if not routes:
+        return
+    routed = {stream.number for stream in routed_streams(plan)}
+    pairs = [pair for pair in _pairs(history, expectation, tool) if pair.stream.number in routed]
+    found: dict[tuple[str, str], PlanStream] = {}
+    for network in networks_until(plan, until_s):
+        domains = find_domains((network.host(route.goes_out).switch for route in routes), network.links)
+        for route, pair in product(routes, pairs):
+            key = (route.goes_out, pair.stream.name)
+            domain = domains[network.host(route.goes_out).switch]
+            if key in found or not route.includes(pair.stream.group):
+                continue
+            if network.host(pair.sender).switch in domain or network.host(pair.receiver).switch not in domain:
+                continue
+            gaps = _periods_without_join(history, route, pair, until_s)
+            if any(_was_delivered(history, pair, tool, *gap) for gap in gaps):
+                found[key] = pair.stream
+    for (name, traffic), stream in found.items():
+        egress = plan.host(name)
+        reason = (
+            f"{egress.owner} forwards {traffic} to {egress.interface} without a usable join for "
+            f'{stream.group}, which a PIM router does not; set "forwarding" to "members" or "static"'
+        )
+        yield AssumptionCode.STATIC_ROUTE.assumption(file=str(plan.file), reason=reason, router=egress.owner)
+
+
+def _pairs(history: History, expectation: Expectation, tool: PlanTool | None) -> Iterator[Pair]:
+    """Yield the senders and receivers of the evaluated traffic, and the tunnel endpoints of all VXLANs."""
+    subject: Subject | None = getattr(expectation, "subject", None)
+    if subject is not None:
+        yield from select(history, subject).pairs
+    elif tool is None:
+        return
+    elif not isinstance(expectation, ExpectReport) or expectation.cast == Cast.MULTICAST.value:
+        for stream in tool.answers():
+            for sender, receiver in product(stream.senders, stream.receivers):
+                row = history.flow(stream.number, sender).heard.get(receiver, b"")
+                parts = ((row, 0, len(row)),)
+                yield Pair(stream=stream, sender=sender, receiver=receiver, parts=parts, judged=len(row))
+    for vxlan in history.plan.vxlans:
+        stream = history.plan.stream(vxlan.stream)
+        for sender, receiver in permutations(stream.receivers, 2):
+            yield Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=0)
+
+
+def _periods_without_join(
+    history: History, route: PlanRoute, pair: Pair, until_s: float
+) -> Iterator[tuple[float, float]]:
+    """Yield the periods before ``until_s`` in which no join at a route's egress covered a pair's sender."""
+    plan, group = history.plan, pair.stream.group
+    if route.has_assumed_version and group.version == 4 and source_specific(group):
+        # The table then accepts reports without a source, so the receiver's own settings decide.
+        version = plan.host(pair.receiver).forced_version.get(Dialect.IGMP, Dialect.IGMP.records_version)
+        if not pair.stream.source_specific or version < Dialect.IGMP.records_version:
+            yield 0.0, until_s
+    latency_s = max(_JOIN_LATENCY_S, _JOIN_LATENCY_REAL_S * plan.speed)
+    source = plan.host(pair.sender).address_for(group)
+    for from_s, joined_s in history.switches.periods_without_member(route.goes_out, group, source):
+        if from_s < (end_s := min(joined_s - latency_s, until_s)):
+            yield from_s, end_s
+
+
+def _was_delivered(
+    history: History, pair: Pair, tool: PlanTool | None, from_s: float, until_s: float
+) -> bool:
+    """Return whether a pair's receiver got the sender's traffic in a period."""
+    stream = pair.stream
+    if not stream.senders:  # The packets of a VXLAN are not recorded.
+        return stream.ttl > 1
+    if tool is not None and tool.program == "corosync":  # A ring needs its group even without messages.
+        clusters = history.clusters
+        times_s = (from_s, *clusters.changes(tool.number, pair.receiver, from_s, until_s))
+        return any(pair.sender in clusters.members(tool.number, pair.receiver, at_s) for at_s in times_s)
+    return any(pair.narrowed(*span).first_received() is not None for span in due(stream, from_s, until_s))
