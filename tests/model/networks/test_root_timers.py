@@ -6,7 +6,9 @@ import pytest
 from multicast_harness import run_scenario
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.plan.build import build_network
 from multicast_harness._internal.plan.topology.spanning_tree import tree
+from multicast_harness._internal.scenario.loader import load
 
 from support.scenarios.predicted import plan_of
 
@@ -96,3 +98,8 @@ def test_portfast_applies_between_two_switches(tmp_path):
 def test_equal_paths_are_decided_by_file_order_instead_of_by_name():
     links = [("root", "a"), ("root", "z"), ("a", "leaf"), ("z", "leaf")]
     assert tree(["root", "z", "a", "leaf"], links, range(4), "root") == {0, 1, 3}
+
+
+def test_longest_convergence_time_includes_the_maximum_age(tmp_path):
+    (variant,) = load(plan_of(tmp_path, json.dumps(scenario())).file).variants
+    assert build_network(variant).tree.change_over_s == 20 + 2 * 15
