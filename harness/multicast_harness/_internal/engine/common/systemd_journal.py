@@ -12,16 +12,29 @@ from dataclasses import dataclass
 from enum import Enum
 
 from multicast_harness._internal.analysis.observations.boots import BootErrorKind
+from multicast_harness._internal.plan.types.booting import SYSTEMD
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.terminal import strip_controls
 
-FOLLOW_SCRIPT = """
-until set -- /run/log/journal/*/system.journal; [ -s "$1" ]; do sleep 0.1; done
-exec journalctl --directory=/run/log/journal --follow --lines=all --all --quiet --output=json \
---output-fields=MESSAGE,MESSAGE_ID,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT,_PID,JOB_ID,JOB_RESULT,EXIT_CODE,\
-EXIT_STATUS,CONFIG_FILE,PRIORITY
+_FIELDS = (
+    "MESSAGE,MESSAGE_ID,PRIORITY,SYSLOG_IDENTIFIER,UNIT,_SYSTEMD_UNIT,_PID,JOB_ID,JOB_RESULT,EXIT_CODE,"
+    "EXIT_STATUS"
+)
+_READER_EXITED = "journalctl has exited"
+BOOT_SCRIPT = f"""
+(
+    until set -- /run/log/journal/*/system.journal; [ -s "$1" ]; do sleep 0.1; done
+    journalctl -D /run/log/journal --follow --lines=all --all --quiet -o json --output-fields={_FIELDS}
+    echo {_READER_EXITED}
+) &
+ln -s /proc/$!/fd/1 /dev/kmsg
+exec {SYSTEMD} --log-target=journal-or-kmsg --log-level=info
 """
-"""The shell script whose output ``parse_entry`` reads."""
+"""The shell script that becomes systemd, and whose output ``parse_entry`` reads.
+
+systemd loads its units before journald runs, and writes their errors to /dev/kmsg.
+"""
+_EARLY_MESSAGE = re.compile(r"<\d+>(?P<source>[^\[]+)\[\d+\]: (?P<message>.*)")
 _QUOTED_LINES = 4
 _KILLED_BY_SIGNAL = 128
 _FAILED_JOBS = frozenset({"dependency", "timeout", "assert", "unsupported"})
@@ -31,22 +44,25 @@ _FAILED_SCRIPT = re.compile(r"run-parts: .*(?:exited with return code|failed to 
 _HOOK_ERRORS = {
     "networking": re.compile(r"^(?:error|warning): "),
     "systemd-sysctl": re.compile(r"Couldn't write|not an assignment"),
-    "systemd-udevd": re.compile(r"failed with exit code|Failed to (?:write|execute)|^/etc/udev/.*:\d+"),
+    "systemd-udevd": re.compile(r"failed with exit code|Failed to (?:write|execute)"),
     "systemd-networkd": re.compile(r"^[\w.-]+: (?:Failed$|Could not |.* could not be created)"),
-    "init": re.compile(r"deleted to break ordering cycle"),
 }
 """The errors that do not fail a unit, by the name of the unit that logs them."""
-_COMMAND_ERROR = re.compile(
+_GENERAL_ERROR = re.compile(
     r"^/\S+: (?:line )?\d+: |^(?:ip6?|eb|arp)tables[\w-]*(?: v\d.*)?: |^Bad argument |^RTNETLINK answers: "
-    r"|^Cannot find device |^sysctl: "
+    r"|^Cannot find device |^sysctl: |^/etc/(?:systemd|udev)/\S+:\d+|.* deleted to break ordering cycle"
 )
-"""The errors of a shell or a network tool, after which a script continues."""
+"""The errors after which a script or systemd continues, whichever unit logs them."""
+_HARMLESS = re.compile(r"brctl: missing|cannot open /etc/iptables/rules\.v[46]: No such file")
+"""The errors that Debian's packages log on a correctly configured host."""
 
 
 class SystemEvent(Enum):
     """The messages of systemd to which a lab reacts."""
 
-    BOOT_FINISHED = "b07a249cd024414a82dd00cd181378ff"
+    BOOT_FINISHED = (
+        "eed00a68ffd84e31882105fd973abdd1"  # in a container, systemd uses the ID for user sessions
+    )
     UNIT_FAILED = "d9b373ed55a64feb8242e02dbe79a49c"
     UNIT_ENDED = "7ad2d189f7e94e70a38c781354912448"
     UNIT_STARTED = "39f53479d3a045ac8e11786248231fbf"
@@ -64,18 +80,25 @@ class JournalEntry:
     source: str
     unit: str
     message: str
-    priority: int
+    priority: int = 0
     event: SystemEvent | None = None
     job: str = ""
     job_result: str = ""
     status: int = 0
     """The exit status of a process, or 128 plus the number of the signal that has killed it."""
-    invalid_file: str = ""
-    """The configuration file about which a program of systemd complains."""
+
+    @property
+    def announces_power_off(self) -> bool:
+        """Whether the node will stay off. In a container, systemd exits for a reboot too."""
+        return self.source == "systemd-shutdown" and self.message in {"Powering off.", "Halting system."}
 
 
-def parse_entry(line: str) -> JournalEntry | None:
-    """Parse a line of ``FOLLOW_SCRIPT``. Return None if it is a message of journalctl itself."""
+def parse_entry(line: str, now_s: float) -> JournalEntry | None:
+    """Parse a line of ``BOOT_SCRIPT`` that is read at ``now_s``. Return None for a truncated entry."""
+    if not line.startswith("{"):
+        early = _EARLY_MESSAGE.fullmatch(line)
+        source, message = (early["source"], early["message"]) if early else ("console", line)
+        return JournalEntry(monotonic_s=now_s, source=source, unit=source, message=redact(_text(message)))
     try:
         fields = defaultdict(str, {name: _text(value) for name, value in json.loads(line).items()})
     except ValueError:
@@ -94,7 +117,6 @@ def parse_entry(line: str) -> JournalEntry | None:
         job=manager["JOB_ID"],
         job_result=manager["JOB_RESULT"],
         status=int(manager["EXIT_STATUS"] or 0) + (_KILLED_BY_SIGNAL if is_killed else 0),
-        invalid_file=fields["CONFIG_FILE"],
     )
 
 
@@ -126,6 +148,8 @@ class BootLog:
     def feed(self, entry: JournalEntry) -> LoggedError | None:
         """Process an entry, and return the error that it reports, if any."""
         unit, message = entry.unit, entry.message
+        if message == _READER_EXITED:
+            return LoggedError(BootErrorKind.JOURNAL, "")
         if entry.job and not entry.job_result:
             self._jobs[unit] = message
             self._recent[unit].clear()
@@ -138,8 +162,8 @@ class BootLog:
         if _FAILED_SCRIPT.match(message):
             return LoggedError(BootErrorKind.HOOK, unit, tuple(self._recent.pop(unit)))
         pattern = _HOOK_ERRORS.get(unit.rpartition(".")[0])
-        is_invalid = entry.invalid_file.startswith("/etc/")
-        if is_invalid or _COMMAND_ERROR.match(message) or (pattern and pattern.search(message)):
+        is_error = _GENERAL_ERROR.match(message) or (pattern and pattern.search(message))
+        if is_error and not _HARMLESS.search(message):
             del self._recent[unit]
             return LoggedError(BootErrorKind.HOOK, unit, (message,))
         return None

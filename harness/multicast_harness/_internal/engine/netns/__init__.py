@@ -6,7 +6,6 @@ process, so the kernel removes them when that process exits for any reason.
 
 from __future__ import annotations
 
-import os
 from typing import TYPE_CHECKING
 
 from multicast_harness._internal.analysis.observations.model import Remark
@@ -64,9 +63,9 @@ class NetnsBackend:
         if plan.booted_nodes:
             from .persistent import cgroups  # noqa: PLC0415
 
-            if os.geteuid() != 0 or not cgroups.is_available():
+            if not cgroups.is_available():
                 raise HostError(
-                    'in namespaces, a node with "init" needs root and a writable cgroup v2 hierarchy',
+                    'in namespaces, a node with "init" needs root and a kernel with cgroup v2',
                     "use --backend virtual, or run as root",
                 )
         self.check_programs(plan)

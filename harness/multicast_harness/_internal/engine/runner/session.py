@@ -181,7 +181,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
         with Recorder(folder.records) as recorder, Transcripts(recorder, folder.path, plan) as keeper:
             # The records file exists first, so reports notice this run even if its plan cannot be written.
             save_plan_and_scenario(plan, folder)
-            if plan.programs and request.allow_programs:
+            if (plan.programs or plan.booted_nodes) and request.allow_programs:
                 options = replace(options, programs=scenario_settings(plan))
             watch = RunMonitor(
                 plan,

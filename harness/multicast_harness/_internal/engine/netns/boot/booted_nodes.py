@@ -23,7 +23,7 @@ from ..workloads.traffic import Traffic
 from .booted_corosync import CorosyncJournal
 from .booted_streams import BootedStreams
 from .booted_system import BootedSystem
-from .system_files import POWER_OFF_UNIT, system_files
+from .system_files import system_files
 
 _FIRMWARE_S = 1.0
 """The time for which a node that reboots itself is off."""
@@ -75,7 +75,7 @@ class BootedNodes:
         system = self._systems.get(node)
         if action.kind is ActionKind.BOOT and node in self._boots:
             if system is not None:
-                if not system.power_unit:  # the step has cut the shutdown short
+                if not system.has_stopped_units:  # the step has cut the shutdown short
                     system.report_unfinished_jobs()
                 self._forget(system)
             self._boot(node)
@@ -101,7 +101,7 @@ class BootedNodes:
             self._forget(system)
 
     def _check_logs(self, system: BootedSystem) -> None:
-        system.check_journal()
+        system.read_journal()
         for cluster in self._clusters[system.node]:
             cluster.check_log()
 
@@ -158,7 +158,7 @@ class BootedNodes:
         if self._clock.zero_s is None:
             raise LabError(f"systemd on {node} exited during the first boot; see journal-{node}.txt")
         # The network stack has outlived systemd. The reset replaces it, so that unsaved settings are lost.
-        if system.power_unit == POWER_OFF_UNIT:
+        if system.stays_off:
             self._resets.reset(node, ResetCause.POWER_OFF, boots=False)
         elif self._resets.is_enabled:
             waiting = self._power.booting.get(node, [])

@@ -11,7 +11,7 @@ from multicast_harness._internal.analysis.observations.boots import BootError, B
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.programs import StartProgram
 from multicast_harness._internal.engine.common.systemd_journal import (
-    FOLLOW_SCRIPT,
+    BOOT_SCRIPT,
     BootLog,
     JournalEntry,
     LoggedError,
@@ -19,11 +19,10 @@ from multicast_harness._internal.engine.common.systemd_journal import (
 )
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import pidfd_send_signal
-from multicast_harness._internal.plan.types.booting import SYSTEMD
 from ..persistent.sandboxes import Sandboxes
 from ..recording.clock import Clock
 from ..workloads.probe_process import OutputLines
-from .system_files import POWER_OFF_UNIT, REBOOT_UNIT
+from .system_files import LAST_UNIT
 
 
 class BootedSystem:
@@ -32,8 +31,8 @@ class BootedSystem:
     def __init__(self, node: str, number: int, loop: Loop, clock: Clock, emit: Emit) -> None:
         self.node = node
         self.number = number
-        self.power_unit = ""
-        """The unit that shows whether the node reboots or stays off, once all other units have stopped."""
+        self.has_stopped_units = False
+        self.stays_off = False
         self._loop = loop
         self._clock = clock
         self._emit = emit
@@ -51,9 +50,12 @@ class BootedSystem:
     ) -> None:
         """Start systemd and the reader of its journal. Raises HarnessError."""
         self._write(f"-- Boot {self.number} at {self._clock.now():.3f} s --")
-        environment = {"container": "mcast"}
-        systemd = StartProgram(program="systemd", host=self.node, argv=(SYSTEMD,), environment=environment)
-        follower = StartProgram(program="journalctl", host=self.node, argv=("sh", "-c", FOLLOW_SCRIPT))
+        systemd = StartProgram(
+            program="systemd",
+            host=self.node,
+            argv=("sh", "-c", BOOT_SCRIPT),
+            environment={"container": "mcast"},
+        )
         reader, writer = os.pipe()
         self._journal = OutputLines(reader, self._loop, lambda line: self._read_line(line, on_entry))
         self._stack.callback(self._journal.close)
@@ -61,7 +63,6 @@ class BootedSystem:
         try:
             self._process = sandboxes.boot(systemd, network, (null, writer, writer))
             self._stack.callback(os.close, self._process)
-            sandboxes.start(follower, network, (null, writer, writer))
         finally:
             os.close(null)
             os.close(writer)
@@ -77,12 +78,6 @@ class BootedSystem:
         """Process the entries that journalctl has already printed."""
         self._journal.read()
 
-    def check_journal(self) -> None:
-        """Record an error if journalctl has exited while the node was running."""
-        self.read_journal()
-        if not self._journal.is_open and not self.power_unit:
-            self._report(LoggedError(BootErrorKind.JOURNAL, ""))
-
     def report_unfinished_jobs(self) -> list[BootError]:
         """Record and return the jobs for which a boot or a shutdown is waiting."""
         jobs = self._log.unfinished_jobs() or [LoggedError(BootErrorKind.UNFINISHED, "systemd")]
@@ -93,13 +88,11 @@ class BootedSystem:
         self._stack.close()
 
     def _read_line(self, line: str, on_entry: Callable[[JournalEntry], None]) -> None:
-        if (entry := parse_entry(line)) is None:
-            if not line.startswith("{"):  # a truncated entry could contain a secret
-                self._write(line)
+        if (entry := parse_entry(line, self._loop.now())) is None:
             return
         self._write(f"[{entry.monotonic_s - self._began_s:10.3f}] {entry.source}: {entry.message}")
-        if entry.unit in {POWER_OFF_UNIT, REBOOT_UNIT}:
-            self.power_unit = entry.unit
+        self.has_stopped_units |= entry.unit == LAST_UNIT
+        self.stays_off |= entry.announces_power_off
         if (error := self._log.feed(entry)) is not None:
             self._report(error)
         on_entry(entry)

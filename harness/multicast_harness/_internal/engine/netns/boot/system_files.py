@@ -13,10 +13,9 @@ from multicast_harness._internal.plan.types.booting import JOURNAL_DELAY_S
 from multicast_harness._internal.plan.types.model import Plan
 from ..persistent.image_root import NodeFile
 
-POWER_OFF_UNIT = "mcast-power@off.service"
-"""The unit whose start shows that a node will stay off. In a container, systemd just exits in every case."""
-REBOOT_UNIT = "mcast-power@reboot.service"
-_POWER_TEMPLATE = f"""[Unit]
+LAST_UNIT = "mcast-journal.service"
+"""The unit that starts when a shutdown has stopped all other units."""
+_LAST_UNIT_FILE = f"""[Unit]
 Description=Let the lab read the end of the journal
 DefaultDependencies=no
 After=shutdown.target
@@ -37,8 +36,7 @@ _DESPITE_READ_ONLY_SYS = "[Unit]\nConditionPathIsReadWrite=\n"
 _DROP_INS = {
     "journald.conf": "[Journal]\nStorage=volatile\nRuntimeMaxUse=16M\nRateLimitBurst=0\nMaxLevelStore=debug\n"
     "ReadKMsg=no\nAudit=\n",
-    "system.conf": "[Manager]\nLogLevel=info\nLogTarget=journal\nRuntimeWatchdogSec=off\n"
-    "RebootWatchdogSec=off\n",
+    "system.conf": "[Manager]\nRuntimeWatchdogSec=off\nRebootWatchdogSec=off\n",
     "system/systemd-sysctl.service": "[Service]\nLoadCredential=\nExecStart=\n"
     "ExecStart=/lib/systemd/systemd-sysctl --prefix=/net\n",
     "system/systemd-udevd.service": _DESPITE_READ_ONLY_SYS,
@@ -46,9 +44,7 @@ _DROP_INS = {
     "system/systemd-udevd-control.socket": _DESPITE_READ_ONLY_SYS,
     "system/systemd-udev-trigger.service": f"{_DESPITE_READ_ONLY_SYS}[Service]\nExecStart=\n"
     "ExecStart=udevadm trigger --action=add --subsystem-match=net\n",
-    "system/reboot.target": f"[Unit]\nWants={REBOOT_UNIT}\n",
-    "system/poweroff.target": f"[Unit]\nWants={POWER_OFF_UNIT}\n",
-    "system/halt.target": f"[Unit]\nWants={POWER_OFF_UNIT}\n",
+    "system/final.target": f"[Unit]\nWants={LAST_UNIT}\n",
 }
 
 
@@ -87,7 +83,10 @@ def _lab_files() -> Iterator[NodeFile]:
         yield NodeFile(f"/etc/systemd/{name}", stat.S_IFLNK, b"/dev/null")
     for name, text in _DROP_INS.items():
         yield _text_file(f"/etc/systemd/{name}.d/zz-mcast.conf", text)
-    yield _text_file("/etc/systemd/system/mcast-power@.service", _POWER_TEMPLATE)
+    # Until journald runs, the messages about a job lack the fields that identify it.
+    yield _text_file("/etc/systemd/system/service.d/mcast.conf", "[Unit]\nAfter=systemd-journald.service\n")
+    yield _text_file("/etc/systemd/system/systemd-journald.service.d/mcast.conf", "[Unit]\n")
+    yield _text_file(f"/etc/systemd/system/{LAST_UNIT}", _LAST_UNIT_FILE)
 
 
 def _text_file(path: str, text: str) -> NodeFile:

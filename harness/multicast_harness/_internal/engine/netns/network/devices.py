@@ -109,6 +109,7 @@ class Devices:
         self._switches: dict[str, SwitchDriver] = {}
         self._cables: ImpairedLinks | None = None
         self._live_ports = LivePorts(plan, self._fabric, self._switches, loop, clock, emit)
+        self.wait_for_ports = self._live_ports.settle
         self._trees = NativeTrees(plan, self._fabric, self._switches, loop, clock, emit)
         self._guards = StormGuards(plan, self._fabric, loop, clock, emit)
         self._partitions = Partitions(plan, self._fabric, loop)

@@ -81,6 +81,8 @@ def mount_for_container(*, is_booted: bool) -> None:
         _protect_global_settings()
     if is_booted:
         kernel.mount("cgroup2", "/sys/fs/cgroup", "cgroup2", _LOCKED_FLAGS)
+        Path("/run/lock").mkdir(exist_ok=True)  # Debian's systemd exits if it cannot mount this folder
+        kernel.mount("tmpfs", "/run/lock", "tmpfs", _LOCKED_FLAGS, "mode=1777")
 
 
 def make_read_only(path: Path) -> None:

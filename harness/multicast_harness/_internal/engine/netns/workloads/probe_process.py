@@ -59,12 +59,12 @@ class OutputLines:
         self._loop = loop
         self._on_line = on_line
         self._rest = bytearray()
-        self.is_open = True
+        self._is_open = True
         loop.watch(descriptor, self.read)
 
     def read(self) -> None:
         """Read the available output and report each complete line."""
-        while self.is_open:
+        while self._is_open:
             try:
                 data = os.read(self._descriptor, _READ_SIZE)
             except BlockingIOError:
@@ -88,9 +88,9 @@ class OutputLines:
 
     def close(self) -> None:
         """Close the stream and report any unterminated last line."""
-        if not self.is_open:
+        if not self._is_open:
             return
-        self.is_open = False
+        self._is_open = False
         self._loop.unwatch(self._descriptor)
         os.close(self._descriptor)
         if self._rest:
