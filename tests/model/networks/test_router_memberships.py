@@ -32,6 +32,10 @@ UNUSABLE = {
     "old-querier": ({"stream": WITH_SOURCE, "router": {"querier": {"version": 2}}}, "IGMPv2"),
     "no-querier": ({"router": {"querier": False}}, "querier"),
     "stopped-querier": ({"timeline": [{"at": "50s", "stop_querier": "r1"}]}, "stopped"),
+    "no-router-port": (
+        {"router": {"querier": False}, "switch": {"profile": "class-b", "querier": {"address": "10.2.0.2"}}},
+        "router port",
+    ),
     "lost-reports": ({"receiver": {"impair": {"loss": "100%", "only": "igmp"}}}, "link"),
 }
 """Each case, and a term that its explanation must contain."""
@@ -87,7 +91,7 @@ def test_router_that_follows_members_sends_mld_queries_by_default(tmp_path):
         Status.PASSED,
         set(),
     )
-    assert not plan_of(tmp_path, json.dumps(routed_scenario(router=MEMBERS))).ipv6
+    assert plan_of(tmp_path, json.dumps(routed_scenario(router=MEMBERS))).host("tv").address6 is None
 
 
 @pytest.mark.parametrize("receiver", [{}, BLOCKED])

@@ -122,7 +122,8 @@ def _explain_not_relayed(
         statement=f"{switch} has no router port towards {far.device} and does not forward the membership "
         f"reports from {case.receiver} to {far.device}{case.cite(switch, 'snooping', *_RELAY_KEYS)}",
     )
-    queries = case.queries(switch)
+    # Only a switch can make up for the missing reports with a router port in the opposite direction.
+    queries = case.queries(switch) if far.device in case.scene.switches else ()
     if queries and queries[-1].port != onward.near.port and not _is_down(case, switch, queries[-1].port):
         querier = switch if queries[-1].sent else case.named(queries[-1].source)
         yield consequence(

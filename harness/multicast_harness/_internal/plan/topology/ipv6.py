@@ -169,6 +169,7 @@ def _hosts(
             automatic(network.subnet6, host.number) if first is None else _offset_address(first, own.index)
         )
         addressed = replace(host, address6=address6, link_local=link_local(host.mac))
+        querier = own.entry.mld_querier
         if isinstance(own.entry, Nodes):
             if own.entry.mld_version is not None:
                 forced = host.forced_version | {Dialect.MLD: own.entry.mld_version}
@@ -176,7 +177,9 @@ def _hosts(
             if own.entry.host is not None:
                 machines = host.emulated | {Dialect.MLD: emulated_mld(own.entry.host, addressed)}
                 addressed = replace(addressed, emulated=machines)
-        yield _with_querier(addressed, own.entry.mld_querier, own.loc, mistakes)
+        elif own.entry.forwarding == "members" and "mld_querier" not in own.entry.model_fields_set:
+            querier = True
+        yield _with_querier(addressed, querier, own.loc, mistakes)
 
 
 def _with_querier(

@@ -56,7 +56,7 @@ def list_router_interfaces(network: Network) -> tuple[RouterInterface, ...]:
             entry = router.model_copy(update={"nics": None, "routes": False, **changed})
             interface = RouterInterface(
                 name=name if index == 0 else interface_name(name, nic),
-                entry=_with_pim_defaults(entry) if router.forwarding == "members" else entry,
+                entry=_with_igmpv3(entry) if router.forwarding == "members" else entry,
                 loc=(*loc, "nics", nic),
                 interface=nic,
                 node="" if index == 0 else name,
@@ -65,13 +65,12 @@ def list_router_interfaces(network: Network) -> tuple[RouterInterface, ...]:
     return (*first, *others)
 
 
-def _with_pim_defaults(entry: Router) -> Router:
-    """Default to IGMPv3 and an MLD querier, which a router needs to learn sources and IPv6 members."""
+def _with_igmpv3(entry: Router) -> Router:
+    """Make the querier default to IGMPv3, which a router needs to learn the sources of a join."""
     querier = Querier() if entry.querier is True else entry.querier
     if isinstance(querier, Querier) and querier.version is None:
         querier = querier.model_copy(update={"version": 3})
-    mld_querier = entry.mld_querier if "mld_querier" in entry.model_fields_set else True
-    return entry.model_copy(update={"querier": querier, "mld_querier": mld_querier})
+    return entry.model_copy(update={"querier": querier})
 
 
 # --- route resolution ---------------------------------------------------------------------------------------
