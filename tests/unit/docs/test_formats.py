@@ -34,9 +34,11 @@ TYPES: dict[Any, str] = {
     int: "integer",
     float: "number",
     bool: "boolean",
+    bool | None: "boolean or null",
     int | None: "integer or null",
     float | None: "number or null",
     tuple[str, ...]: "strings",
+    tuple[int, ...]: "integers",
     dict[str, int]: "object",
     Cause: "string",
 }

@@ -35,6 +35,8 @@ _fields = {
     float: _times,
     int: st.integers(),
     bool: st.booleans(),
+    bool | None: st.none() | st.booleans(),
+    tuple[int, ...]: st.lists(st.integers(), max_size=3).map(tuple),
     int | None: st.none() | st.integers(),
     float | None: st.none() | _times,
     tuple[str, ...]: st.lists(_texts, max_size=4).map(tuple),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.plan.types.impairment import Impairment, format_bandwidth, physical_link
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
@@ -40,8 +41,15 @@ def queue_effect(
         f"{format_end(cable.far)} ({format_bandwidth(impairment.rate_bit_s)}, "
         f"{impairment.queue_bytes} bytes) was {'full' if is_full else 'congested'} at {format_time(at_s)}"
     )
-    if flows:
-        text += f" because of {' and '.join(f'{flow.name} ({flow.description})' for flow in flows)}"
+    causes = [f"{flow.name} ({flow.description})" for flow in flows]
+    for stream in scene.plan.streams:
+        if any(stream.number in load.streams for load in loads):
+            rate = format_bandwidth(round(stream.size * 8 / stream.period_s))
+            causes.append(
+                f"{stream.name} ({stream.cast.value} at {rate} from {format_names(stream.senders)})"
+            )
+    if causes:
+        text += f" because of {' and '.join(dict.fromkeys(causes))}"
     effects = []
     if dropped:
         effects.append(f"dropped {dropped} {'other ' * bool(flows)}frame{'s' * (dropped > 1)}")

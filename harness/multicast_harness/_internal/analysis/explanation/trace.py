@@ -238,7 +238,10 @@ def _alternatives(case: TracedDatagram) -> Iterator[TracedDatagram]:
     Each variation has a slightly different time, or a different assumption about whether Linux bridges flood
     multicast.
     """
-    for shift_s in (case.scene.history.guard_s, -case.scene.history.guard_s):
+    history = case.scene.history
+    if history.send_times.competes(case.stream, case.sender, case.at_s):
+        yield case.at(history.send_times.sent_at(case.stream, case.sender, first_due(case.stream, case.at_s)))
+    for shift_s in (history.guard_s, -history.guard_s):
         yield case.at(case.at_s + shift_s)
     if any(case.is_native(switch) for switch in case.scene.switches):
         yield replace(case, assumed=BridgeAssumption.FLOODS)

@@ -14,6 +14,7 @@ from functools import cached_property
 from multicast_harness._internal.plan.neighbours import resolved_in_earlier_release
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams, unicast_stream_number
+from multicast_harness._internal.plan.workloads.send_times import SendTimes
 from .boots import BootError, BootRecord
 from .cluster_log import ClusterLog, continue_numbers
 from .connection_log import ConnectionLog
@@ -309,6 +310,16 @@ class History:
             return max(self.plan.duration_s, self.last_at_s)
         behind_s = self.guard_s if self.ended is not None else REPORTED_EVERY_REAL_S * self.plan.speed
         return max(0.0, self.last_at_s - behind_s - self._held_s)
+
+    @cached_property
+    def send_times(self) -> SendTimes:
+        """The times at which the senders transmit their datagrams."""
+        return SendTimes(self.plan)
+
+    @property
+    def is_from_earlier_release(self) -> bool:
+        """Whether release 0.10.0 or earlier recorded the run, whose verdicts must not change."""
+        return self.started is None or self.started.resolves_neighbours is None
 
     @cached_property
     def has_resolved_neighbours(self) -> bool:

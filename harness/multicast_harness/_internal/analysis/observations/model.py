@@ -445,6 +445,8 @@ class QueueLoad:
     dropped_bulk: int = 0
     wait_s: float = 0.0
     flows: tuple[str, ...] = ()
+    streams: tuple[int, ...] = ()
+    """The numbers of the streams that caused the load."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

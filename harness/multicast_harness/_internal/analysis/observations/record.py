@@ -290,6 +290,12 @@ def _names(value: Any) -> tuple[str, ...]:
     return tuple(value)
 
 
+def _integers(value: Any) -> tuple[int, ...]:
+    if type(value) is not list or not all(type(item) is int for item in value):
+        raise TypeError(f"expected a list of integers, got {value!r}")
+    return tuple(value)
+
+
 def _counters(value: Any) -> dict[str, int]:
     if type(value) is not dict or not all(type(item) is int for item in value.values()):
         raise TypeError(f"expected a mapping of names to integers, got {value!r}")
@@ -315,6 +321,7 @@ _CONVERTS: dict[Any, Convert] = {
     int | None: _or_none(_exactly(int)),
     float | None: _or_none(_number),
     tuple[str, ...]: _names,
+    tuple[int, ...]: _integers,
     dict[str, int]: _counters,
     Cause: _cause,
 }

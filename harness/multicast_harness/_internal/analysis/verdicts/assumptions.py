@@ -88,9 +88,11 @@ class Selector:
         """Yield an assumption for each random value or race that could reverse a verdict."""
         tool = _tool_of(self._plan, verdict.expectation)
         # A failure that only some random values cause is still a fault of the network.
-        if self._is_predicted and verdict.status is Status.PASSED:
+        is_sample = self._is_predicted or not self._history.is_from_earlier_release
+        if is_sample and verdict.status is Status.PASSED:
             evaluated = _evaluated(self._history, verdict.expectation)
-            domains = [self._domain(evaluated, dialect.value) for dialect in Dialect]
+            # In a lab, the seed decides the loss, and the kernel decides the times of the hosts' reports.
+            domains = [self._domain(evaluated, dialect.value) for dialect in Dialect if self._is_predicted]
             yield from self._random.assumptions(verdict.expectation, tool, evaluated, domains)
         if tool is not None and tool.program == "corosync" and tool.made is not Made.SYSTEM:
             from .races.cluster_races import ClusterRaces  # noqa: PLC0415  most plans have no cluster

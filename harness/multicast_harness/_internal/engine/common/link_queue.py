@@ -13,11 +13,11 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random
 
-from multicast_harness._internal.net.wire import mld
+from multicast_harness._internal.net.wire import mld, probe
 from multicast_harness._internal.net.wire.ipv4 import PROTOCOL_IGMP
 from multicast_harness._internal.net.wire.ipv6 import PROTOCOL_FRAGMENT
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, without_redundant_limits
-from .rate_queue import BulkFrames, RateQueue
+from .rate_queue import BulkFrames, RateQueue, StreamLoad
 
 _ETHERNET_HEADER = 14
 _IPV4, _IPV6 = b"\x08\x00", b"\x86\xdd"
@@ -25,6 +25,8 @@ _VLAN_TAGS = (b"\x81\x00", b"\x88\xa8")
 _WITHOUT_OPTIONS = 0x45
 _LENGTH, _PORTS = struct.Struct("!H"), struct.Struct("!HH")
 _IPV6_HEADER, _FRAGMENT_HEADER = 40, 8
+_PAYLOAD_OFFSETS = (42, 62, 70)
+"""The offset of the UDP payload in a frame with IPv4, with IPv6, and with an IPv6 fragment header."""
 _CHECKSUM_OFFSETS = {6: 16, 17: 6}
 """The offset of the checksum in the TCP header and the UDP header, keyed by IP protocol number."""
 
@@ -126,7 +128,8 @@ class _Stage:
     def take(self, size: int, in_s: float, traits: FrameTraits) -> tuple[float, ...]:
         if self.impairment.cable is not None and self._random.random() < self.impairment.loss:
             return ()
-        sent_s = in_s if self.queue is None else self.queue.take(size, in_s, traits.dscp, traits.bulk)
+        queue = self.queue
+        sent_s = in_s if queue is None else queue.take(size, in_s, traits.dscp, traits.bulk, traits.load)
         if sent_s is None:
             return ()
         copies = 1 + (self._random.random() < self.impairment.duplicate)
@@ -162,6 +165,7 @@ class FrameTraits:
     dscp: int | None = None
     """The DSCP of an IP packet."""
     bulk: BulkFrames | None = None
+    load: StreamLoad | None = None
 
 
 def applies_to_frame(impairment: Impairment, frame: bytes) -> bool:
@@ -210,7 +214,17 @@ def traits_of(frame: bytes, flows: BulkPorts | None = None) -> FrameTraits:
             kinds.add(FrameKind.MLD)
     if hops == 1:
         kinds.add(FrameKind.LAST_HOP)
-    return FrameTraits(kinds=frozenset(kinds), size=size, headers=frame, dscp=dscp, bulk=bulk)
+    return FrameTraits(
+        kinds=frozenset(kinds), size=size, headers=frame, dscp=dscp, bulk=bulk, load=_stream_load(frame, size)
+    )
+
+
+def _stream_load(frame: bytes, packet_size: int) -> StreamLoad | None:
+    for offset in _PAYLOAD_OFFSETS:
+        if frame.startswith(probe.MAGIC, offset) and len(frame) >= offset + probe.MINIMUM_SIZE:
+            (udp_length,) = _LENGTH.unpack_from(frame, offset - 4)
+            return StreamLoad(stream=probe.parse(frame[offset:]).stream, size=max(udp_length, packet_size))
+    return None
 
 
 def _fragment_offset(ipv4_frame: bytes) -> int:

@@ -24,7 +24,7 @@ _INTERVAL_S = 1.0
 """The maximum length, in scenario seconds, of the interval that one record covers."""
 _RECORDED_WAIT_S = 0.01
 _NAMED_SHARE = 0.1
-"""The share of the offered bytes from which a bulk flow is recorded as a cause of the load."""
+"""The share of the offered bytes from which a bulk flow or a stream is recorded as a cause of the load."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -36,6 +36,14 @@ class BulkFrames:
     is_tcp: bool
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StreamLoad:
+    """The size of a stream's datagram. Only its first fragment identifies the stream."""
+
+    stream: int
+    size: int
+
+
 @dataclass(slots=True, kw_only=True)
 class _Interval:
     from_s: float
@@ -45,6 +53,8 @@ class _Interval:
     wait_s: float = 0.0
     offered: Counter[str] = field(default_factory=Counter)
     """The offered bytes of each bulk flow. The empty name stands for all other traffic."""
+    streams: Counter[int] = field(default_factory=Counter)
+    """The offered bytes of each stream, which are a part of the other traffic."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -77,7 +87,14 @@ class RateQueue:
         A waiting normal frame leaves later by as much as this value has grown since the frame arrived.
         """
 
-    def take(self, size: int, in_s: float, dscp: int | None, bulk: BulkFrames | None) -> float | None:
+    def take(
+        self,
+        size: int,
+        in_s: float,
+        dscp: int | None,
+        bulk: BulkFrames | None,
+        load: StreamLoad | None = None,
+    ) -> float | None:
         """Return the time at which a frame has been transmitted, or None if the queue is full."""
         # The frames of different VLANs are not necessarily read in the order of their arrival.
         in_s = self._now_s = max(self._now_s, in_s)
@@ -87,9 +104,10 @@ class RateQueue:
         now_s = in_s if has_priority else max(in_s, self._priority.free_s) - behind_s
         name, scale = ("", 1) if bulk is None else (bulk.name, bulk.scale)
         interval = self._interval(band, in_s)
-        interval.offered[name] += size * scale
-        if has_priority:
-            self._interval(self._normal, in_s).offered[name] += size * scale
+        for loaded in (interval, self._interval(self._normal, in_s)) if has_priority else (interval,):
+            loaded.offered[name] += size * scale
+            if load is not None:
+                loaded.streams[load.stream] += load.size
         start_s = self._admit(band, size, now_s, bulk)
         if start_s is None:
             interval.dropped += bulk is None
@@ -162,6 +180,7 @@ class RateQueue:
                     dropped_bulk=interval.dropped_bulk,
                     wait_s=round(wait_s, 6),
                     flows=tuple(name for name, size in interval.offered.items() if name and size >= least),
+                    streams=tuple(number for number, size in interval.streams.most_common() if size >= least),
                 )
 
 

@@ -17,7 +17,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import ICMP, ICMP
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 from ..common.link_queue import FrameTraits, LinkQueue, applies_to_traits, traits_of
-from ..common.rate_queue import RateQueues
+from ..common.rate_queue import RateQueues, StreamLoad
 from .event_queue import EventQueue, Receive
 
 ETHERNET_HEADER = 14
@@ -268,6 +268,9 @@ class LinkEnd:
             return
         headers = b"" if self.headers_of is None else self.headers_of(datagram)
         packets = datagram.kind.traits(headers)
+        if isinstance(datagram, StreamDatagram) and any(item.rate_bit_s for item in self.impairments):
+            load = StreamLoad(stream=datagram.stream, size=sum(datagram.kind.sizes))
+            packets = (replace(packets[0], load=load), *packets[1:])
         if any(map(self._holds.corrupts, packets)):
             if datagram.kind.protocol != UDP:
                 return

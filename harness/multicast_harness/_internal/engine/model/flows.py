@@ -22,6 +22,7 @@ from multicast_harness._internal.net.protocols.fragments import packet_sizes
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.impairment import FrameKind, kinds_of
 from multicast_harness._internal.plan.types.model import ROUNDING, Cast, Plan, PlanHost, PlanStream
+from multicast_harness._internal.plan.workloads.send_times import SendTimes
 from ..common.base import Emit
 from .cables import DatagramType, LinkEnd, StreamDatagram
 from .event_queue import EventQueue
@@ -116,6 +117,7 @@ class Flows:
 
         A change in the forwarding of these groups also affects the datagrams inside the VXLANs.
         """
+        self._send_times = SendTimes(plan)
         self._is_filtered = plan.has_filters
         self._streams = {stream.number: stream for stream in plan.streams}
         self._taps = {(name, stream.group.version) for stream in plan.streams for name in stream.watchers}
@@ -322,7 +324,7 @@ class Flows:
 
     def _send_next(self, flow: _Flow) -> None:
         if self._zero_s is not None and flow.stream.sent_at(flow.next) < flow.stream.stop_s - ROUNDING:
-            at_s = self._zero_s + flow.stream.sent_at(flow.next)
+            at_s = self._zero_s + self._send_times.sent_at(flow.stream, flow.sender.name, flow.next)
             self._agenda.at(at_s, partial(self._send, flow, flow.next))
 
     def _send(self, flow: _Flow, sequence: int) -> None:

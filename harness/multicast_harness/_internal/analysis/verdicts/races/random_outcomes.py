@@ -1,6 +1,6 @@
-"""Assumptions for predicted passes that other random numbers could reverse.
+"""Assumptions for passes that other random numbers could reverse.
 
-A prediction draws each random value once: which frames a link loses, when a host answers a query, and in
+A run draws each random value once: which frames a link loses, when a host answers a query, and in
 which order hosts join. The rules in this module read the records of that one run, and simulate nothing.
 """
 
@@ -12,7 +12,7 @@ from functools import cached_property
 from itertools import product
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Mode, TableUpdate
+from multicast_harness._internal.analysis.observations.model import Mode, QueueLoad, TableUpdate
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
@@ -22,7 +22,7 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     RelayTo,
     SnoopingConfig,
 )
-from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, physical_link
 from multicast_harness._internal.plan.types.model import (
     ActionKind,
     End,
@@ -58,6 +58,8 @@ _MAX_TRACED_PAIRS = 48
 _DEFAULT_RESPONSE_S = 10.0
 _REASONS = {
     "loss": "a link drops datagrams at random, and the expectation leaves too little margin for that",
+    "competing-senders": "the timing of competing senders decides which datagrams a full queue drops, and "
+    "the expectation leaves too little margin for that",
     "lost-reports": "a link drops queries or reports at random",
     "response-time": "hosts send reports after a random delay, which can move a change of the snooping "
     "tables across a time in the expectation",
@@ -98,7 +100,7 @@ def snooping_configurations(plan: Plan) -> list[tuple[str, SnoopingConfig]]:
 
 
 class RandomOutcomes:
-    """Finds the random values on which the verdicts of one prediction depend."""
+    """Finds the random values on which the verdicts of one run depend."""
 
     def __init__(self, history: History) -> None:
         self._history = history
@@ -113,6 +115,8 @@ class RandomOutcomes:
         causes = []
         if self._depends_on_loss(expectation, tool, evaluated):
             causes.append("loss")
+        if self._depends_on_senders(expectation, evaluated):
+            causes.append("competing-senders")
         for domain in domains:
             if self._depends_on_lost_reports(expectation, evaluated, domain):
                 causes.append("lost-reports")
@@ -153,6 +157,33 @@ class RandomOutcomes:
         return any(
             self._is_random(pair, at_s, evaluated, is_load=is_load) for pair, at_s in product(pairs, times_s)
         )
+
+    def _depends_on_senders(self, expectation: Expectation, evaluated: Evaluated) -> bool:
+        """Return whether a competing sender crosses a queue that streams have filled at least halfway."""
+        loads: dict[tuple[str, str], QueueLoad] = {}
+        for load in self._history.queue_loads:
+            is_filled = load.dropped or load.wait_s * load.rate_bit_s / 8 >= load.queue_bytes / 2
+            is_evaluated = evaluated.from_s <= load.at_s and load.from_s < evaluated.until_s
+            if load.streams and is_filled and is_evaluated:
+                loads.setdefault((load.sender, load.receiver), load)
+        if not loads:
+            return False
+        pairs = [pair for pair in self._pairs(expectation, None) if not _has_margin(expectation, pair)]
+        return any(self._competes_for(load, pair, evaluated) for load, pair in product(loads.values(), pairs))
+
+    def _competes_for(self, load: QueueLoad, pair: Pair, evaluated: Evaluated) -> bool:
+        from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
+
+        from_s = max(load.from_s, evaluated.from_s, pair.stream.start_s)
+        at_s = max(from_s, (from_s + min(load.at_s, evaluated.until_s)) / 2)
+        if not self._history.send_times.competes(pair.stream, pair.sender, at_s):
+            return False
+        hops = explain(self._history, pair.stream, pair.sender, pair.receiver, at_s).hops
+        results = [hop.passes for hop in hops]
+        ingress = physical_link(self._plan.place_of(self._plan.host(pair.sender)))
+        egress = physical_link(*((hop.device, hop.port) for hop in hops))
+        is_on_path = load.sender in egress if load.sender else load.receiver in ingress
+        return (is_on_path or None in results) and False not in results
 
     def _pairs(self, expectation: Expectation, tool: PlanTool | None) -> Iterator[Pair]:
         if (subject := getattr(expectation, "subject", None)) is not None:

@@ -18,7 +18,7 @@ import struct
 from collections.abc import Callable, Container, Iterable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 from ipaddress import IPv4Address
 from typing import Protocol
 
@@ -32,6 +32,7 @@ from multicast_harness._internal.net.sockets.packet import newly_dropped
 from multicast_harness._internal.net.wire import probe
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Cast, Plan, PlanHost, PlanStream
+from multicast_harness._internal.plan.workloads.send_times import SendTimes
 from multicast_harness._internal.plan.workloads.shared_sockets import find_socket_sharing_streams
 from ..linux.error_hints import SystemCallError
 from ..linux.interfaces import find_address, interface_of
@@ -130,6 +131,7 @@ class Traffic:
         self._numbers = {name: number for number, name in self._by_number.items()}
         self._streams = {stream.number: stream for stream in plan.streams}
         self._senders = StreamSenders(plan)
+        self._send_times = SendTimes(plan)
         self._sends = True
         self._receivers: dict[ReceiverKey, socket.socket] = {}
         self._taps: dict[tuple[str, int], socket.socket] = {}
@@ -438,6 +440,11 @@ class Traffic:
         small = stream.cast is Cast.MULTICAST and stream.size <= _SMALL_BYTES
         between_reads = _SMALL_SENDS_BETWEEN_READS if small else _SENDS_BETWEEN_READS
         for count, name in enumerate(stream.senders, 1):
+            at_s = self._send_times.sent_at(stream, name, sequence)
+            if at_s > due_s:
+                send = partial(self.send_one, stream, name, sequence, at_s)
+                self._loop.call_at(self._clock.real(at_s), send)
+                continue
             self.send_one(stream, name, sequence, due_s)
             if count % between_reads == 0:
                 self._loop.poll()
