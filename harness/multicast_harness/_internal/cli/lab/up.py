@@ -97,6 +97,8 @@ def command(
         lab = start_lab(request, line.listen)
     finally:
         line.clear()
+    for error in lab.boot_errors:
+        click.echo(f"warning: {error}", err=True)
     click.echo(_summary(lab.name, plan, variant))
     if attached:
         click.echo("Press Ctrl-C to stop the lab.", err=True)

@@ -39,7 +39,9 @@ _QUOTED_LINES = 4
 _KILLED_BY_SIGNAL = 128
 _FAILED_JOBS = frozenset({"dependency", "timeout", "assert", "unsupported"})
 """The results of a job whose unit does not start, although it may never enter the failed state."""
-_FAILED_SCRIPT = re.compile(r"run-parts: .*(?:exited with return code|failed to exec)")
+_FAILED_SCRIPT = re.compile(
+    r"run-parts: .*(?:exited with return code|failed to exec)|Error: IPv. rules failed"
+)
 """An error that the preceding lines explain."""
 _HOOK_ERRORS = {
     "networking": re.compile(r"^(?:error|warning): "),
@@ -159,8 +161,13 @@ class BootLog:
         self._recent[unit].append(message)
         if entry.event is SystemEvent.UNIT_FAILED or entry.job_result in _FAILED_JOBS:
             return LoggedError(BootErrorKind.UNIT, unit, tuple(self._recent.pop(unit)))
+        return self._find_hook_error(unit, message)
+
+    def _find_hook_error(self, unit: str, message: str) -> LoggedError | None:
         if _FAILED_SCRIPT.match(message):
-            return LoggedError(BootErrorKind.HOOK, unit, tuple(self._recent.pop(unit)))
+            messages = tuple(self._recent.pop(unit))
+            is_harmless = any(map(_HARMLESS.search, messages[-2:]))
+            return None if is_harmless else LoggedError(BootErrorKind.HOOK, unit, messages)
         pattern = _HOOK_ERRORS.get(unit.rpartition(".")[0])
         is_error = _GENERAL_ERROR.match(message) or (pattern and pattern.search(message))
         if is_error and not _HARMLESS.search(message):

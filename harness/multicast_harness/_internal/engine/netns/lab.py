@@ -354,6 +354,7 @@ class Lab:
         self._booted = BootedNodes(self._plan, *parts, self._loop, self._clock, self._emit)
         self._stack.callback(self._booted.close)
         self._booted.start(self._options)
+        self._stalls.booting = self._power.booting
         self._tools.when_booted = self._power.when_booted
         self._tools.open()
 

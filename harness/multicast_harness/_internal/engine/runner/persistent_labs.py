@@ -9,6 +9,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from multicast_harness._internal.analysis.observations.boots import BootError
 from multicast_harness._internal.analysis.observations.model import Phase, Record
 from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.system_calls import memfd_create
@@ -55,8 +56,9 @@ class LabRequest:
 class RunningLab:
     """A running persistent lab, with its name, its worker process and the file descriptor of its log."""
 
-    def __init__(self, name: str, worker: Worker, log: int) -> None:
+    def __init__(self, name: str, worker: Worker, log: int, boot_errors: tuple[str, ...] = ()) -> None:
         self.name = name
+        self.boot_errors = boot_errors
         self._worker = worker
         self._log = log
 
@@ -99,11 +101,11 @@ def start_lab(request: LabRequest, listen: Listener) -> RunningLab:
         lab = _lab(request, backend, keep)
         worker = Worker(lab, Path(f"/proc/self/fd/{log}"), plan, name, needs=(address.fileno(),))
         address.close()
-        _wait_until_ready(worker, plan, listen, log)
+        ready = _wait_until_ready(worker, plan, listen, log)
     except BaseException:
         os.close(log)
         raise
-    return RunningLab(name, worker, log)
+    return RunningLab(name, worker, log, ready.remarks)
 
 
 def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> Lab:
@@ -113,8 +115,11 @@ def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> 
 
     def run(tell: Listener) -> None:
         outcome = Outcome(plan=plan, backend=backend.name)
+        boot_errors: list[str] = []
 
         def emit(record: Record) -> None:
+            if isinstance(record, BootError):
+                boot_errors.append(record.describe())
             if not isinstance(record, Phase):
                 return
             if record.name != HOLD_PHASE:
@@ -122,7 +127,8 @@ def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> 
                 return
             if not request.attached:
                 outlive_parent()
-            tell(LabLeftRunning(key=keep.name, doors=record.detail, outcome=outcome, lab=keep.name))
+            ready = replace(outcome, remarks=tuple(boot_errors))
+            tell(LabLeftRunning(key=keep.name, doors=record.detail, outcome=ready, lab=keep.name))
 
         try:
             recorded, images = prepare_images(plan, plan.images)  # this process must lock the cached images
@@ -136,7 +142,7 @@ def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> 
     return run
 
 
-def _wait_until_ready(worker: Worker, plan: Plan, listen: Listener, log: int) -> None:
+def _wait_until_ready(worker: Worker, plan: Plan, listen: Listener, log: int) -> Outcome:
     end_s = time.monotonic() + grace_period_s(plan)
     poll = select.poll()
     poll.register(worker.pipe, select.POLLIN)
@@ -158,7 +164,7 @@ def _wait_until_ready(worker: Worker, plan: Plan, listen: Listener, log: int) ->
         for event in worker.events():
             listen(event)
             if isinstance(event, LabLeftRunning) and not interrupted:
-                return
+                return event.outcome
             if isinstance(event, Finished):
                 error = error or event.outcome.error
         if has_ended:

@@ -21,6 +21,7 @@ from importlib import import_module
 from pathlib import Path
 from typing import NoReturn
 
+from multicast_harness._internal.analysis.observations.boots import BootError
 from multicast_harness._internal.analysis.observations.model import Phase, Record
 from multicast_harness._internal.engine.common.base import Options, PersistentLabSettings
 from multicast_harness._internal.engine.control import addresses
@@ -96,9 +97,9 @@ def _run_lab(
         os.setpgid(0, 0)
 
         def emit(record: Record) -> None:
-            if isinstance(record, Phase):
-                if record.name == HOLD:
-                    _share_processor()
+            if isinstance(record, Phase) and record.name == HOLD:
+                _share_processor()
+            if isinstance(record, Phase | BootError):
                 notes.send(pickle.dumps(record))
 
         keep = PersistentLabSettings(name=name, address=addresses.bind(name), scenario=scenario)

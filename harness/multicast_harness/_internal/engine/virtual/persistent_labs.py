@@ -14,6 +14,7 @@ from contextlib import closing, suppress
 from dataclasses import replace
 from pathlib import Path
 
+from multicast_harness._internal.analysis.observations.boots import BootError
 from multicast_harness._internal.analysis.observations.model import Phase
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.plan.types.model import Plan
@@ -129,5 +130,5 @@ class _HostEndpoint:
             self._keep.address.listen(_BACKLOG)
             self._is_open = True
             self._emit(replace(message, detail=""))  # its nsenter commands only work in the guest
-        elif isinstance(message, Phase):
+        elif isinstance(message, Phase | BootError):
             self._emit(message)

@@ -7,7 +7,7 @@ is not a stall. Virtual time has no stalls.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 
 from multicast_harness._internal.analysis.observations.model import (
     LOGGED_PAUSE,
@@ -41,6 +41,8 @@ class StallMonitor:
         self._programs: ProgramWatch | None = None
         self._paused_until_s: dict[str, float] = {}
         """The end of each host's last pause step. It is infinite while the host is paused."""
+        self.booting: Container[str] = ()
+        """The nodes whose units compete for the processors, as they do in any boot."""
 
     def watch_processors(self, log: int | None) -> None:
         """Start reading the log of a ``ProcessorWatch``, if there is one."""
@@ -99,7 +101,8 @@ class StallMonitor:
     def _sample(self, *, include_ongoing: bool) -> None:
         if self._programs is not None:
             for stall in self._programs.sample(self._loop.now(), include_ongoing=include_ongoing):
-                self._record(f"{stall.program} on {stall.host}", stall.duration_s, stall.host)
+                if stall.host not in self.booting:
+                    self._record(f"{stall.program} on {stall.host}", stall.duration_s, stall.host)
 
     def _record(self, subject: str, duration_s: float, host: str = "") -> None:
         self._emit(
