@@ -11,7 +11,8 @@ from pathlib import Path
 def program_layer(*names: str) -> dict[str, bytes]:
     """Return the files of some installed programs, in /bin, and of the libraries that they load."""
     programs = {f"bin/{name}": shutil.which(name) or name for name in names}
-    listing = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True, check=True).stdout
+    # ldd fails if one of the programs is linked statically, but still lists the libraries of the others.
+    listing = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True, check=False).stdout
     libraries = {path.removeprefix("/"): path for path in re.findall(r"(/\S+) \(0x", listing)}
     return {name: Path(source).read_bytes() for name, source in (programs | libraries).items()}
 

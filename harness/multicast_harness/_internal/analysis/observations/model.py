@@ -17,6 +17,7 @@ VIRTUAL_TIME_BUFFER_S = 30.0
 
 OUTPUT_LIMIT_EXCEEDED = "exceeded the output limit"
 KILLED_BY_RESET = "was killed by a reset of its node"
+KILLED_WITH_PROCESS_1 = "was killed by the exit of its node's process 1"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,7 +10,7 @@ from itertools import islice
 from multicast_harness._internal.plan.types.model import ActionKind, ExpectProgram
 from multicast_harness._internal.plan.types.programs import ProgramCheck, ProgramOperation
 from ..observations.history import History
-from ..observations.model import KILLED_BY_RESET, ProgramExited, ProgramOutput
+from ..observations.model import KILLED_BY_RESET, KILLED_WITH_PROCESS_1, ProgramExited, ProgramOutput
 from ..observations.phrases import format_time, names
 from ..observations.program_log import Execution, describe_activity, find_output, format_output, format_status
 from .finding import Finding
@@ -122,7 +122,7 @@ def _quoted(line: ProgramOutput) -> str:
 
 
 def _exited(record: ProgramExited) -> str:
-    if record.problem == KILLED_BY_RESET:
+    if record.problem in {KILLED_BY_RESET, KILLED_WITH_PROCESS_1}:
         return f"{record.problem} at {format_time(record.at_s)}"
     return f"exited with {format_status(record.status)} at {format_time(record.at_s)}"
 

@@ -12,6 +12,7 @@ from functools import partial
 
 from multicast_harness._internal.analysis.observations.model import (
     KILLED_BY_RESET,
+    KILLED_WITH_PROCESS_1,
     OUTPUT_LIMIT_EXCEEDED,
     ProgramExited,
     ProgramOutput,
@@ -33,7 +34,6 @@ from ..recording.clock import Clock
 from .node_power import NodePower
 from .output import MAX_LINE_LENGTH, LineSplitter
 
-KILLED_WITH_PROCESS_1 = "was killed by the exit of its node's process 1"
 _READ_SIZE = 1 << 16
 _MAX_DRAIN_READS = 64
 """The maximum number of reads when draining a stream. It is reached only if a process keeps writing."""
