@@ -85,9 +85,10 @@ def schema_for_scenarios() -> Schema:
         described = _pointing_to_relaxed(copy.deepcopy(schema["properties"][name]))
         described.pop("default", None)
         variant[name] = _or_null(described)
+    variant["accept"] = copy.deepcopy(schema["properties"]["accept"])
     for name in ("images", "network", "traffic", "programs"):
         variant[name]["description"] = "Merged over the base scenario. A null value deletes a key."
-    for name in ("timeline", "expect"):
+    for name in ("timeline", "expect", "accept"):
         variant[name]["description"] = "Appended to the base scenario's list."
     schema["properties"]["network"] = _pointing_to_relaxed(schema["properties"]["network"])
     definitions.update(relaxed)

@@ -127,12 +127,12 @@ def test_coloured_report_has_same_text_as_plain_report():
 def test_a_run_that_passed_is_one_line():
     expectations = (all_until(PLAN, 20.0), all_until(PLAN, 40.0))
     records = run(PLAN, traffic(PLAN))
-    line = "querier-lost::as-shipped [netns seed=7]  PASSED  2 expectations in 0.41 s"
+    line = "querier-lost::as-shipped [netns seed=7]  PASSED  2 expectations in 0.41 s (60 s simulated)"
     assert report(PLAN, records, expectations) == line
     verdicts = judge(PLAN, records, expectations)
     assert summary_line(PLAN, verdicts, colour=False, real_s=0.412, backend="netns") == line
     assert summary_line(PLAN, verdicts[:1], colour=False, real_s=2.0) == (
-        "querier-lost::as-shipped [seed=7]  PASSED  1 expectation in 2 s"
+        "querier-lost::as-shipped [seed=7]  PASSED  1 expectation in 2 s (60 s simulated)"
     )
 
 

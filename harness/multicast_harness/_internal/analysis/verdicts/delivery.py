@@ -1,7 +1,7 @@
 """Evaluation of delivery expectations.
 
 Such an expectation specifies either a loss ratio for each sender/receiver pair, or a matrix of which
-receivers get each sender's datagrams.
+receivers get each sender's datagrams. Both forms can also bound the number of duplicates.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.plan.types.model import Audience, ExpectDelivery, ExpectMatrix
+from multicast_harness._internal.plan.types.model import UNBOUNDED, Audience, ExpectDelivery, ExpectMatrix
 from ..observations.history import History
 from ..observations.spans import intersect
 from . import phrases
@@ -179,3 +179,47 @@ def _got_matrix(selection: Selection, violations: Sequence[Violation]) -> str:
     if too_much:
         parts.append(f"{too_much} received unexpected datagrams")
     return f"delivery differs from the matrix for {len(violations)} of {total}: {', '.join(parts)}"
+
+
+def with_duplicates(
+    finding: Finding, history: History, expectation: ExpectDelivery | ExpectMatrix
+) -> Finding:
+    """Add the check of duplicates to the finding about losses, if the expectation has such a bound."""
+    if expectation.duplicates is None:
+        return finding
+    least, most = expectation.duplicates
+    finding = replace(finding, expected=f"{finding.expected}, with {_wanted_duplicates(least, most)}")
+    pairs = select(history, expectation.subject).pairs
+    excess = [pair for pair in pairs if pair.duplicated() > most]
+    if isinstance(expectation, ExpectMatrix):  # a pair that must receive nothing cannot have duplicates
+        listed = dict(expectation.hears)
+        pairs = tuple(pair for pair in pairs if pair.receiver in listed.get(pair.sender, ()))
+    wrong = excess or [pair for pair in pairs if pair.duplicated() < least]
+    if finding.status is Status.FAILED or not wrong:
+        return finding
+    worst = max(wrong, key=Pair.duplicated)
+    amount = "too many" if excess else "too few"
+    return replace(
+        finding,
+        status=Status.FAILED,
+        got=describe_duplicates(worst),
+        conclusion=f'Stream "{worst.stream.name}" has {amount} duplicate datagrams.',
+        only_lost=not excess,
+    )
+
+
+def describe_duplicates(pair: Pair) -> str:
+    """State how many datagrams of a pair arrived more than once."""
+    return (
+        f"{pair.receiver} received {pair.duplicated()} of {phrases.count(pair.judged, 'datagram')} from "
+        f"{pair.sender} more than once"
+    )
+
+
+def _wanted_duplicates(least: int, most: int) -> str:
+    if most == 0:
+        return "no duplicates"
+    if most == UNBOUNDED:
+        return f"at least {phrases.count(least, 'duplicate')} per pair"
+    lower = "" if least == most else f"{least} to "
+    return f"{lower}{phrases.count(most, 'duplicate')} per pair"

@@ -35,8 +35,7 @@ from . import phrases
 from .balancing_bonds import describe_unmodelled_balancing
 from .connections import evaluate_connections
 from .crashes import describe_crashes
-from .delivery import evaluate_delivery, evaluate_matrix
-from .duplicates import with_duplicates
+from .delivery import evaluate_delivery, evaluate_matrix, with_duplicates
 from .finding import Finding
 from .host_load import (
     describe_aborts,

@@ -55,9 +55,9 @@ def predict(plan: Plan, *, backend: str = MODEL, listen: Listener = ignore, key:
     return Prediction(outcome=watch.outcome(broke), records=tuple(memory.records))
 
 
-def predict_or_interrupt(plan: Plan) -> Prediction:
+def predict_or_interrupt(plan: Plan, backend: str = MODEL) -> Prediction:
     """Like ``predict``, but raise KeyboardInterrupt if the prediction is interrupted."""
-    prediction = predict(plan)
+    prediction = predict(plan, backend=backend)
     if prediction.outcome.interrupted:
         raise KeyboardInterrupt
     return prediction

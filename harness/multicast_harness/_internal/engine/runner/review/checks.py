@@ -7,13 +7,13 @@ from dataclasses import replace
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.verdicts import coverage
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.plan.types.model import ExpectHeal, Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from ..outcome import Outcome
 from ..predict import Prediction, predict_or_interrupt
+from . import coverage
 from .conclusion import conclude
 from .controls import predict_controls
 from .expiry import find_late_expiry, may_expire_later

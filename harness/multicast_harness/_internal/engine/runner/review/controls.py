@@ -10,7 +10,6 @@ from dataclasses import replace
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.verdicts.coverage import horizon_s
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.analysis.verdicts.pairs import select
 from multicast_harness._internal.assumptions import AssumptionCode
@@ -23,6 +22,7 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from ..backends import MODEL
 from ..outcome import Outcome
 from ..predict import Prediction, predict_or_interrupt
+from .coverage import horizon_s
 from .model import Control, ControlState
 
 _MODEL_LIMITS = frozenset({AssumptionCode.PERMANENT_NEIGHBOURS, AssumptionCode.RANDOM_OUTCOME})
@@ -64,28 +64,34 @@ def with_lab_controls(fix: LoadedVariant, outcome: Outcome, run: Callable[[Plan]
     return replace(outcome, review=review)
 
 
+def _simulator(outcome: Outcome) -> str:
+    return outcome.backend if outcome.virtual else MODEL
+
+
 def _model_passes(outcome: Outcome) -> bool:
     for run in (outcome, outcome.other):
-        if run is not None and run.backend == MODEL:
+        if run is not None and run.backend == _simulator(outcome):
             return run.status is Status.PASSED
     return predict_or_interrupt(outcome.plan).outcome.status is Status.PASSED
 
 
 def _predict_control(fix: LoadedVariant, outcome: Outcome, fault: LoadedVariant) -> Control:
     planned = plan_control(fix, outcome.plan, fault)
-    predicted = predict_or_interrupt(planned.plan).outcome
+    predicted = predict_or_interrupt(planned.plan, _simulator(outcome)).outcome
     control = _control_from(fault, planned, predicted)
     if control.state is not ControlState.MET:
         return control
     # This result can fail the fix, so check that it is not caused by a limit of the model.
-    own = predict_or_interrupt(replace(build(fault), seed=outcome.plan.seed))
+    own = predict_or_interrupt(replace(build(fault), seed=outcome.plan.seed), _simulator(outcome))
     is_reproduced = own.outcome.status is Status.PASSED
-    is_exact = _is_exact(predicted)
-    has_lab = not outcome.virtual or outcome.other is not None
-    is_decisive = (is_reproduced and is_exact) if has_lab else (is_reproduced or is_exact)
+    first_loss_s = _first_loss_s(own)
+    if outcome.virtual and outcome.other is None:
+        is_decisive = is_reproduced or _is_exact(predicted)
+    else:  # a lab is available, and settles any doubt
+        is_decisive = is_reproduced and _is_exact(predicted) and first_loss_s is not None
     if not is_decisive:
         return _unevaluated(fault, MODEL, "the fault may appear only in a lab")
-    return replace(control, reason=_explain(outcome.plan, own.outcome.plan, _first_loss_s(own)))
+    return replace(control, reason=_explain(outcome.plan, own.outcome.plan, first_loss_s))
 
 
 def _is_exact(predicted: Outcome) -> bool:

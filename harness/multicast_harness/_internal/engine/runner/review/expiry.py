@@ -13,7 +13,6 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
 from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.analysis.observations.switch_log import protocol_of
-from multicast_harness._internal.analysis.verdicts.coverage import evaluated_until_s
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -36,6 +35,7 @@ from multicast_harness._internal.plan.types.model import (
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import VariantRole
 from ..predict import Prediction, predict_or_interrupt
+from .coverage import evaluated_until_s
 
 _MARGIN_S = 60.0
 """The time for which the run continues after the timers. It allows for delayed reports and a visible loss."""

@@ -8,6 +8,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts import phrases
+from multicast_harness._internal.analysis.verdicts.delivery import describe_duplicates
+from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
+from multicast_harness._internal.analysis.verdicts.model import FencingState
+from multicast_harness._internal.analysis.verdicts.pairs import Pair, select
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import Problem
 from multicast_harness._internal.plan.resolve.names import ErrorCollector
@@ -21,12 +27,6 @@ from multicast_harness._internal.plan.types.model import (
     Plan,
 )
 from multicast_harness._internal.scenario.loader import LoadedVariant
-from ..observations.history import History
-from . import phrases
-from .duplicates import describe_duplicates
-from .host_load import end_time_s
-from .model import FencingState
-from .pairs import Pair, select
 
 _MIN_COVERAGE = 0.5
 """The share of a time window that a stream must cover. Streams often stop shortly before the end."""
@@ -86,8 +86,8 @@ def find_unexpected_fencing(variant: LoadedVariant, history: History) -> Iterato
     for cluster in history.plan.tools:
         if getattr(cluster, "fencing", None) is None:
             continue
+        from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, severity  # noqa: PLC0415
         from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no fencing
-        from .fencing import assess_cluster, severity  # noqa: PLC0415
 
         assert isinstance(cluster, PlanCorosync)
         expected = _expected_fencing(history.plan, cluster.number)
