@@ -272,6 +272,30 @@ def test_ordinary_user_runs_an_image_that_specifies_another_user(project, backen
     assert subprocess.run(command, env=environment, check=False, timeout=300).returncode == ExitCode.PASSED
 
 
+@pytest.mark.parametrize(("argv", "args"), [((), ["--port", 2]), (("/server", "--port", 2), None)])
+def test_entry_point_keeps_its_stop_signal_with_other_arguments(project, tmp_path, argv, args):
+    server = b"#!/bin/sh\ntrap 'exit 0' USR1\necho ready $*\nwhile :; do sleep 1 & wait; done\n"
+    config = {"Entrypoint": ["/server"], "Cmd": ["--port", "1"], "StopSignal": "SIGUSR1"}
+    write_archive(project / "server.tar", [program_layer("sh", "sleep"), {"server": server}], config)
+    (project / "server.scenario.yaml").write_text(NETWORK.replace("app.tar", "server.tar"))
+    with open_lab("server.scenario.yaml", backend="netns", directory=project, folder=tmp_path) as lab:
+        program = lab.nodes["web"].start(*argv, args=args)
+        assert program.wait_for("ready", within=10).text == "ready --port 2"
+        assert program.stop() == 0
+
+
+def test_args_of_a_scenario_replace_only_the_cmd(project):
+    text = """\
+duration: 2s
+programs: {app: {on: web, args: ["echo {node} $$"], may_exit: true}}
+expect: [{prints: app, line: "^web 1$"}]
+"""
+    assert run(project, NETWORK + text).exit_code == ExitCode.PASSED
+    for invalid in ("on: plain", "on: web, run: [sh]"):
+        with pytest.raises(ScenarioError):
+            run(project, NETWORK + text.replace("on: web", invalid))
+
+
 @pytest.mark.parametrize("is_shutdown", [False, True])
 def test_command_of_an_image_gets_its_stop_signal(project, tmp_path, is_shutdown):
     script = "trap 'echo stopping; exit 0' USR1; echo ready; while :; do sleep 1 & wait; done"

@@ -137,5 +137,6 @@ def test_moving_debian_suite_is_an_assumption(suite, is_assumed):
 def test_difference_from_a_container_is_an_assumption_where_it_matters(settings, program, step, is_assumed):
     image = replace(PreparedImage(root=Path("/"), digest="sha256:0", command=("/app",)), **settings)
     plan = plan_of(SCENARIO.replace("timeline: [", f"programs: {{app: {{{program}}}}}\ntimeline: [{step}"))
-    assumptions = container_assumptions(plan, {"old": image, "new": image}, planned_uses(plan))
+    prepared = {"old": image, "new": image}
+    assumptions = container_assumptions(plan, prepared, planned_uses(plan, prepared))
     assert any(assumptions) is is_assumed

@@ -134,6 +134,8 @@ class StartProgram:
     host: str
     argv: tuple[str, ...]
     """The command. If it is empty, the command of the node's image is used."""
+    replaces_cmd: bool = False
+    """Whether ``argv`` contains only the arguments for the entry point of the node's image."""
     environment: Mapping[str, str] = field(default_factory=dict)
     private: tuple[str, ...] = ()
     """Additional directories that are empty and private to the node."""

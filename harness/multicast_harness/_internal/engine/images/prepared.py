@@ -32,3 +32,13 @@ class PreparedImage:
     has_health_check: bool = False
     is_outdated: bool = False
     """Whether release 0.10.0 cached the image, without its entry point and its file attributes."""
+
+    def complete(self, argv: tuple[str, ...], *, replaces_cmd: bool) -> tuple[str, ...]:
+        """Return the command line of a program. If ``replaces_cmd``, ``argv`` follows the entry point."""
+        return (*self.entry_point, *argv) if replaces_cmd else argv or self.command
+
+    def is_started_by(self, argv: tuple[str, ...]) -> bool:
+        """Return whether a command line is the image's command, or its entry point with other arguments."""
+        if self.entry_point:
+            return argv[: len(self.entry_point)] == self.entry_point
+        return argv == self.command

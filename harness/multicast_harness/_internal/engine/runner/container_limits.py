@@ -22,10 +22,12 @@ class CommandUse:
     private: Collection[str]
 
 
-def planned_uses(plan: Plan) -> Iterator[CommandUse]:
+def planned_uses(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterator[CommandUse]:
     """Yield a use for each program of a scenario that runs the command of its image."""
     for program in plan.programs:
-        if not program.argv:
+        images = [prepared[name] for name in plan.images_of(program.host) if name in prepared]
+        is_command = program.replaces_cmd or not program.argv
+        if is_command or any(image.is_started_by(program.argv) for image in images):
             yield CommandUse(host=program.host, private=program.private)
 
 

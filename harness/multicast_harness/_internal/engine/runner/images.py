@@ -18,18 +18,24 @@ from multicast_harness._internal.plan.types.programs import PlanProgram
 from multicast_harness._internal.plan.workloads.images import ownership_assumptions
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.site.cluster import Transport
-from ..images import trees
+from ..common.base import Backend
+from ..images import attributes, trees
 from ..images.prepared import PreparedImage
 from .container_limits import container_assumptions, planned_uses
 from .events import Listener, PhaseEntered
 
 
 def prepare_images(
-    plan: Plan, images: Iterable[PlanImage], on_progress: Callable[[str], None] = lambda _: None
+    plan: Plan,
+    images: Iterable[PlanImage],
+    on_progress: Callable[[str], None] = lambda _: None,
+    *,
+    backend: Backend | None = None,
 ) -> tuple[Plan, dict[str, PreparedImage]]:
     """Return the plan with the digests of some of its images, and those images by name.
 
-    Raises ImageError or HostError if an image cannot be prepared, and ScenarioError if it lacks a program.
+    The plan's assumptions apply to ``backend``. Raises ImageError or HostError if an image cannot be
+    prepared, and ScenarioError if it lacks a program.
     """
     prepared = {}
     for image in images:
@@ -43,16 +49,21 @@ def prepare_images(
     if problems:
         raise ScenarioError(tuple(dict.fromkeys(problems)))
     _check_transports(plan, prepared)
-    plan = replace(plan, images=tuple(_as_prepared(image, prepared.get(image.name)) for image in plan.images))
-    of_commands = container_assumptions(plan, prepared, planned_uses(plan))
+    recorded = tuple(_as_prepared(image, prepared.get(image.name), backend) for image in plan.images)
+    plan = replace(plan, images=recorded)
+    of_commands = container_assumptions(plan, prepared, planned_uses(plan, prepared))
     assumptions = dict.fromkeys((*plan.assumptions, *ownership_assumptions(plan), *of_commands))
     return replace(plan, assumptions=tuple(assumptions)), prepared
 
 
-def _as_prepared(image: PlanImage, prepared: PreparedImage | None) -> PlanImage:
+def _as_prepared(image: PlanImage, prepared: PreparedImage | None, backend: Backend | None) -> PlanImage:
+    from ..kernels.cache import is_current  # noqa: PLC0415  most plans have no images
+
     if prepared is None:
         return replace(image, digest="")
-    return replace(image, digest=prepared.digest, lacks_owners=prepared.uid != 0 and os.geteuid() != 0)
+    is_restored = is_current(getattr(backend, "kernel", "")) and attributes.is_recorded(prepared.root)
+    lacks_owners = prepared.uid != 0 and os.geteuid() != 0 and not is_restored
+    return replace(image, digest=prepared.digest, lacks_owners=lacks_owners)
 
 
 def report_preparation(listen: Listener, key: str) -> Callable[[str], None]:
@@ -90,7 +101,7 @@ def _missing_commands(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iter
 
 def _describe_obstacle(program: PlanProgram, image: PreparedImage) -> str:
     """State why an image cannot run a program. Return an empty string if it may be able to."""
-    if not (argv := program.argv or image.command):
+    if not (argv := image.complete(program.argv, replaces_cmd=program.replaces_cmd)):
         return 'has no command; add "run"'
     command = argv[0]
     if command.startswith("/") and Path(command).exists():

@@ -131,7 +131,8 @@ def _lab(request: LabRequest, backend: Backend, keep: PersistentLabSettings) -> 
             tell(LabLeftRunning(key=keep.name, doors=record.detail, outcome=ready, lab=keep.name))
 
         try:
-            recorded, images = prepare_images(plan, plan.images)  # this process must lock the cached images
+            # This process must lock the cached images.
+            recorded, images = prepare_images(plan, plan.images, backend=backend)
             backend.run(recorded, replace(options, images=images), emit)
         except KeyboardInterrupt:
             outcome = replace(outcome, interrupted=True)

@@ -164,7 +164,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
     plan = request.plan
     try:
         # ``cache_images`` has filled the cache, possibly in another process.
-        plan, images = prepare_images(plan, _needed_images(plan, backend))
+        plan, images = prepare_images(plan, _needed_images(plan, backend), backend=backend)
     except HarnessError as changed:
         return Outcome(plan=plan, backend=backend.name, folder=folder.path, error=changed), ()
     options = Options(

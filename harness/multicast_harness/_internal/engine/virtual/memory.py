@@ -22,6 +22,8 @@ _SHARED_DAEMONS, _PER_DAEMON_MB = 6, 192
 """The number of corosync daemons that fit in the usual memory, and the memory per daemon in larger labs."""
 _SHARED_MULTICAST_DAEMONS, _PER_MULTICAST_DAEMON_MB = 3, 384
 """The same limits for multicast. A daemon grows to about 330 MB while its ring loses multicast under load."""
+_PER_BOOTED_NODE_MB = 512
+"""The memory for systemd and its services, which may include corosync."""
 _SHARED = "/dev/shm"  # noqa: S108  the kernel creates an unlinked file there
 
 
@@ -32,10 +34,11 @@ def limit_mb(plan: Plan) -> int:
             raise LabError(f'{SIZE_VARIABLE} is "{setting}"; set it to a whole number of at least {_MIN_MB}')
         return int(setting)
     clusters = installed_clusters(plan)
-    return required_mb(
+    for_clusters_mb = required_mb(
         sum(len(cluster.hosts) for cluster in clusters),
         uses_multicast=any(cluster.transport.needs_multicast for cluster in clusters),
     )
+    return max(for_clusters_mb, _PER_BOOTED_NODE_MB * len(plan.booted_nodes))
 
 
 def required_mb(daemons: int, *, uses_multicast: bool = False) -> int:

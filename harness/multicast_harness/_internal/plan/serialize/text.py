@@ -188,7 +188,8 @@ def _programs(plan: Plan) -> Iterator[str]:
     for program in plan.programs:
         from multicast_harness._internal.secrets import redact_command  # noqa: PLC0415  slow to import
 
-        command = " ".join(redact_command(program.argv)) or "the command of the image"
+        prefix = ("ENTRYPOINT",) if program.replaces_cmd else ()
+        command = " ".join((*prefix, *redact_command(program.argv))) or "the command of the image"
         yield f"  {program.name} on {program.host}: {command}"
 
 

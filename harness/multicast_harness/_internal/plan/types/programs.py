@@ -34,6 +34,8 @@ class PlanProgram:
     host: str
     line: int
     argv: tuple[str, ...]
+    replaces_cmd: bool = optional(False)
+    """Whether ``argv`` contains only the arguments for the entry point of the host's image."""
     environment: tuple[tuple[str, str], ...] = ()
     files: tuple[tuple[str, str], ...] = ()
     private: tuple[str, ...] = ()

@@ -78,7 +78,7 @@ def ownership_assumptions(plan: Plan) -> Iterator[Assumption]:
         if image.lacks_owners:
             reason = (
                 f"all files of the image {image.name} belong to its user, so wrong permissions go unnoticed; "
-                "run the lab as root"
+                "run the lab as root, or use an archive in virtual time with a current kernel"
             )
             yield AssumptionCode.IMAGE.assumption(file=str(plan.file), line=image.line, reason=reason)
 

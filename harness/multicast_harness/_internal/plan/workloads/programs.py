@@ -31,12 +31,13 @@ def plan_programs(
         chosen = names.who(written.on, (*loc, "on"), mistakes, everyone=names.nodes)
         if not chosen and len(mistakes) == before:
             mistakes.add((*loc, "on"), f"no hosts are selected to run {name}")
-        argv = [_spelling(variant.tree, (*loc, "run", index), word) for index, word in enumerate(written.run)]
+        argv_key, words = ("run", written.run) if written.args is None else ("args", written.args)
+        argv = [_spelling(variant.tree, (*loc, argv_key, index), word) for index, word in enumerate(words)]
         environment = {
             key: _spelling(variant.tree, (*loc, "env", key), value) for key, value in written.env.items()
         }
         runners = tuple(host for host in chosen if host in by_name)
-        if not argv and (plain := [host for host in runners if not by_name[host].image]):
+        if not written.run and (plain := [host for host in runners if not by_name[host].image]):
             message = (
                 f'{name} has no command on {format_names(plain)}; add "run", or give the host an "image"'
             )
@@ -51,8 +52,9 @@ def plan_programs(
                 host=host,
                 line=variant.where(loc, key=True).line,
                 argv=tuple(
-                    _filled(word, (*loc, "run", index), placeholders) for index, word in enumerate(argv)
+                    _filled(word, (*loc, argv_key, index), placeholders) for index, word in enumerate(argv)
                 ),
+                replaces_cmd=written.args is not None,
                 environment=tuple(
                     (key, _filled(value, (*loc, "env", key), placeholders))
                     for key, value in environment.items()

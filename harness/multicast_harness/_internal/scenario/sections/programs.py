@@ -1,9 +1,16 @@
 """Scenario models for the user's own programs and for the timeline steps that control them."""
 
 from collections.abc import Mapping
-from typing import Annotated, Any, ClassVar
+from typing import Annotated, Any, ClassVar, Self
 
-from pydantic import BeforeValidator, Field, GetJsonSchemaHandler, WithJsonSchema, field_validator
+from pydantic import (
+    BeforeValidator,
+    Field,
+    GetJsonSchemaHandler,
+    WithJsonSchema,
+    field_validator,
+    model_validator,
+)
 from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
@@ -40,6 +47,9 @@ class Program(Strict):
         description="The program and its arguments. Paths are relative to the scenario file. On a host with "
         "an image, paths refer to the image, and the default is the image's command.",
     )
+    args: tuple[_Word, ...] | None = Field(
+        None, description="The arguments for the ENTRYPOINT of the host's image. They replace its CMD."
+    )
     on: HostSelection = Field(("all",), description="The hosts that run the program. Defaults to all nodes.")
     env: dict[Annotated[str, Field(pattern=r"^[A-Za-z_]\w*$")], _Word] = Field(
         default_factory=dict, description="Additional environment variables."
@@ -58,6 +68,12 @@ class Program(Strict):
         if isinstance(value, str):
             raise ValueError("expected a list with the program and each argument, such as [./app, --verbose]")
         return value
+
+    @model_validator(mode="after")
+    def _has_one_command(self) -> Self:
+        if self.run and self.args is not None:
+            raise ValueError('"args" applies only to the command of an image; append the arguments to "run"')
+        return self
 
 
 class ProgramTarget(Strict):

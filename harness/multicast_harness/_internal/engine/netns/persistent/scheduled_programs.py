@@ -152,6 +152,7 @@ class ScheduledPrograms:
             program=program.name,
             host=program.host,
             argv=program.argv,
+            replaces_cmd=program.replaces_cmd,
             environment=dict(program.environment),
             private=program.private,
             files=files,

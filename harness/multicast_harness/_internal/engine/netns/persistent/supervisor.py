@@ -111,10 +111,13 @@ class Supervisor:
         if self._running(request.program, request.host) is not None:
             raise ProgramStartError(f"cannot start {request.program} on {request.host}: it is still running")
         image = self._sandboxes.image_of(request.host)
-        if not request.argv:
-            if image is None or not image.command:
+        if request.replaces_cmd or not request.argv:
+            if image is None or not (argv := image.complete(request.argv, replaces_cmd=request.replaces_cmd)):
                 raise ProgramStartError(f"the image of {request.host} has no command; specify the program")
-            request = replace(request, argv=image.command, is_command=True)
+            request = replace(request, argv=argv, replaces_cmd=False, is_command=True)
+        stop_signal: int = signal.SIGTERM
+        if image is not None and (request.is_command or image.is_started_by(request.argv)):
+            stop_signal = image.stop_signal
         identity = {PROGRAM_VARIABLE: f"{request.program} on {request.host}", "MCAST_NODE": request.host}
         request = replace(request, environment={**request.environment, **identity})
         at_s = self._clock.now()
@@ -139,7 +142,7 @@ class Supervisor:
             may_exit=request.may_exit,
             is_command=request.is_command,
             has_terminal=request.terminal,
-            stop_signal=image.stop_signal if image and request.argv == image.command else signal.SIGTERM,
+            stop_signal=stop_signal,
         )
         self._processes.append(process)
         command = " ".join(redact_command(request.argv))
