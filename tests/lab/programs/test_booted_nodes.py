@@ -120,13 +120,15 @@ def test_reboot_and_crash_keep_files_and_lose_unsaved_settings(tmp_path, backend
         assert node.run("cat", QUERIER).stdout == "0\n"
         node.run("ping", "-c1", "peer")
         node.run("cp", node.folder / "saved", "/etc/network/interfaces")
+        assert not lab.boot_errors
+        node.run("tee", "/etc/modules-load.d/bridge.conf", input="br_netfilter")
         lab.do(crash="n1")
         lab.do(boot="n1")
         assert node.run("cat", QUERIER).stdout == "1\n"
         node.run("systemctl", "--no-block", "poweroff")
         lab.wait_until(lambda: len(lab.resets) == 2, within=120)
         assert [reset.cause for reset in lab.resets] == ["reboot", "power-off"]
-        assert not lab.boot_errors
+        assert [(error.boot, error.kind) for error in lab.boot_errors] == [(3, "setting")]
 
 
 def test_vlan_on_lacp_bond_forwards_at_time_zero_and_after_a_boot(tmp_path):

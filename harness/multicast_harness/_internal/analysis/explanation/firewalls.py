@@ -171,8 +171,9 @@ def trace_linux_state(case: TracedDatagram, *names: str) -> Evidence:
         return ""
     changed_ports = scene.changes.cite_live_ports(owners)
     mismatch = changed_ports and f"; they may not match the changed switch ports{changed_ports}"
+    state = "files and units" if any(host.init for host in hosts) else '"linux" commands and files'
     reason = possible_cause(
-        f'the "linux" commands and files of {format_names(owners)} are a possible cause, but this '
+        f"the {state} of {format_names(owners)} are a possible cause, but this "
         f"explanation cannot evaluate them{mismatch}"
     )
     return replace(reason, includes_effect=True)

@@ -14,6 +14,8 @@ class BootErrorKind(StrEnum):
     """A command or a setting that has failed without failing its unit."""
     UNFINISHED = "unfinished"
     """A boot or a shutdown that was still waiting for a job."""
+    SETTING = "setting"
+    """A program has saved a setting that a lab cannot apply at boot."""
     JOURNAL = "journal"
     """The lab could not read the rest of the journal, so it may have missed further errors."""
 
@@ -58,6 +60,7 @@ class BootError(BootRecord):
             BootErrorKind.UNIT: f"{self.unit} failed on {self.host}",
             BootErrorKind.HOOK: f"{self.unit} reported an error on {self.host}",
             BootErrorKind.UNFINISHED: f"{self.host} was still waiting for {self.unit}",
+            BootErrorKind.SETTING: f"{self.host} has booted without a saved setting",
             BootErrorKind.JOURNAL: f"the journal of {self.host} is incomplete",
         }
         quotation = f': "{" / ".join(self.messages)}"' if self.messages else ""

@@ -122,7 +122,7 @@ class Availability:
             ((record.at_s, min(end_s, off_s)), record.members)
             for record, end_s in zip(formed, ends, strict=False)
             for on_s, off_s in self.running[node]
-            if on_s <= record.at_s < off_s
+            if on_s <= record.at_s < off_s and record.members
         ]
 
     def quorate(self, node: str) -> list[Period]:

@@ -43,9 +43,11 @@ def raised_priority(programs: Iterable[int] = ()) -> Iterator[None]:
 
 
 def raise_own_priority() -> None:
-    """Give this single-threaded process the priority of a running lab. Raises OSError if that is denied."""
+    """Give this single-threaded process, but not its children, the priority of a lab. Raises OSError."""
+    priority = os.sched_getparam(0).sched_priority or _PRIORITY
+    os.sched_setscheduler(0, os.SCHED_OTHER | os.SCHED_RESET_ON_FORK, os.sched_param(0))
     os.setpriority(os.PRIO_PROCESS, 0, _MIN_NICE)
-    os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(os.sched_getparam(0).sched_priority or _PRIORITY))
+    os.sched_setscheduler(0, os.SCHED_RR | os.SCHED_RESET_ON_FORK, os.sched_param(priority))
 
 
 def run_below_lab(process: int) -> None:

@@ -217,6 +217,8 @@ def _clusters(history: History, lanes: dict[str, str]) -> Iterator[Event]:
 
 
 def _ring_text(record: ClusterFormed | ClusterLost) -> str:
+    if isinstance(record, ClusterFormed) and not record.members:
+        return "stopped corosync"
     if isinstance(record, ClusterLost):
         return f"lost its ring: {_RING_LOSS_REASONS.get(record.why, record.why)}"
     others = tuple(member for member in record.members if member != record.host)

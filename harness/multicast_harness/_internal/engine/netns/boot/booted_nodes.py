@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.boots import BootFinished
+from multicast_harness._internal.analysis.observations.boots import BootErrorKind, BootFinished
 from multicast_harness._internal.engine.common.base import Emit, Options
 from multicast_harness._internal.engine.common.programs import node_folder
-from multicast_harness._internal.engine.common.systemd_journal import JournalEntry, SystemEvent
+from multicast_harness._internal.engine.common.systemd_journal import JournalEntry, LoggedError, SystemEvent
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S, JOURNAL_DELAY_S
@@ -23,6 +23,7 @@ from ..workloads.traffic import Traffic
 from .booted_corosync import CorosyncJournal
 from .booted_streams import BootedStreams
 from .booted_system import BootedSystem
+from .saved_settings import Setting, find_ignored_settings
 from .system_files import system_files
 
 _FIRMWARE_S = 1.0
@@ -56,6 +57,7 @@ class BootedNodes:
         self._clock = clock
         self._emit = emit
         self._systems: dict[str, BootedSystem] = {}
+        self._initial_settings: dict[str, set[Setting]] = {}
         self._boots: Counter[str] = Counter()
         self._clusters: dict[str, list[CorosyncJournal]] = {}
 
@@ -124,7 +126,15 @@ class BootedNodes:
             on_entry=partial(self._follow_entry, system),
             on_exit=partial(self._follow_exit, system),
         )
+        self._report_new_settings(system)
         self._loop.call_at(self._loop.now() + BOOT_LIMIT_S, partial(self._give_up, system))
+
+    def _report_new_settings(self, system: BootedSystem) -> None:
+        """Record the ignored settings that programs have saved. The plan lists those of the user's files."""
+        settings = find_ignored_settings(self._power.sandboxes, system.node)
+        initial = self._initial_settings.setdefault(system.node, set(settings))
+        for setting in sorted(settings.keys() - initial):
+            system.report(LoggedError(BootErrorKind.SETTING, "", (settings[setting],)))
 
     def _is_booting(self, system: BootedSystem) -> bool:
         return self._systems.get(system.node) is system and system.node in self._power.booting

@@ -81,7 +81,7 @@ class BootedSystem:
     def report_unfinished_jobs(self) -> list[BootError]:
         """Record and return the jobs for which a boot or a shutdown is waiting."""
         jobs = self._log.unfinished_jobs() or [LoggedError(BootErrorKind.UNFINISHED, "systemd")]
-        return [self._report(job) for job in jobs]
+        return [self.report(job) for job in jobs]
 
     def close(self) -> None:
         """Release the descriptors."""
@@ -94,13 +94,13 @@ class BootedSystem:
         self.has_stopped_units |= entry.unit == LAST_UNIT
         self.stays_off |= entry.announces_power_off
         if (error := self._log.feed(entry)) is not None:
-            self._report(error)
+            self.report(error)
         on_entry(entry)
 
     def _write(self, text: str) -> None:
         self._emit(JournalLine(at_s=self._clock.now(), host=self.node, text=text))
 
-    def _report(self, error: LoggedError) -> BootError:
+    def report(self, error: LoggedError) -> BootError:
         """Record an error, unless it has already occurred in this boot."""
         if error not in self._errors:
             self._errors[error] = BootError(

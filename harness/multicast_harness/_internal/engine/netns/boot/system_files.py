@@ -8,6 +8,8 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
+from multicast_harness._internal.engine.node_programs.corosync_node import KEEP_HEAP, TIMER_SLACK_NS
+from multicast_harness._internal.engine.node_programs.isolation import is_virtual_time
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.booting import JOURNAL_DELAY_S
 from multicast_harness._internal.plan.types.model import Plan
@@ -46,6 +48,13 @@ _DROP_INS = {
     "ExecStart=udevadm trigger --action=add --subsystem-match=net\n",
     "system/final.target": f"[Unit]\nWants={LAST_UNIT}\n",
 }
+_FAST_COROSYNC = f"""[Service]
+CPUSchedulingPolicy=batch
+TimerSlackNSec={TIMER_SLACK_NS}
+LimitMEMLOCK=0
+Environment={" ".join(map("=".join, KEEP_HEAP.items()))}
+"""
+"""The settings with which ``corosync_node`` reduces the daemon's CPU time and memory in virtual time."""
 
 
 def system_files(plan: Plan, node: str, directory: Path) -> tuple[NodeFile, ...]:
@@ -83,6 +92,8 @@ def _lab_files() -> Iterator[NodeFile]:
         yield NodeFile(f"/etc/systemd/{name}", stat.S_IFLNK, b"/dev/null")
     for name, text in _DROP_INS.items():
         yield _text_file(f"/etc/systemd/{name}.d/zz-mcast.conf", text)
+    if is_virtual_time():
+        yield _text_file("/etc/systemd/system/corosync.service.d/00-mcast.conf", _FAST_COROSYNC)
     # Until journald runs, the messages about a job lack the fields that identify it.
     yield _text_file("/etc/systemd/system/service.d/mcast.conf", "[Unit]\nAfter=systemd-journald.service\n")
     yield _text_file("/etc/systemd/system/systemd-journald.service.d/mcast.conf", "[Unit]\n")

@@ -161,7 +161,7 @@ def run(
             signal.signal(number, signal.SIG_IGN)
         with suppress(OSError):
             if settings is None:
-                raise_own_priority()  # the lab waits for this process, which starts no programs
+                raise_own_priority()  # the lab waits for this process
             elif settings.heartbeat is not None:
                 # In virtual time, the fair scheduler would make the order of programs depend on earlier labs.
                 os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))

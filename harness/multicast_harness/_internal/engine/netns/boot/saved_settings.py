@@ -1,0 +1,37 @@
+"""Find the settings on a node's disk that a lab cannot apply, since programs can add them during a run."""
+
+from __future__ import annotations
+
+import os
+import stat
+from contextlib import suppress
+
+from multicast_harness._internal.site.scripts.boot_limits import find_limits, may_have_limits
+from ..persistent.sandboxes import Sandboxes
+
+Setting = tuple[str, str]
+"""The path of a file, and one of its lines."""
+
+
+def find_ignored_settings(sandboxes: Sandboxes, node: str) -> dict[Setting, str]:
+    """Return the affected lines of the regular files below /etc, each with its location and the reason."""
+    found = {}
+    etc = sandboxes.open_file(node, "/etc", os.O_DIRECTORY)
+    try:
+        for folder, _, names, descriptor in os.fwalk(dir_fd=etc):
+            for name in names:
+                path = f"/etc{folder.removeprefix('.')}/{name}"
+                text = _read_text(name, descriptor) if may_have_limits(path) else ""
+                for number, reason in find_limits(path, text):
+                    found[path, text.split("\n")[number - 1]] = f"{path}:{number}: {reason}"
+    finally:
+        os.close(etc)
+    return found
+
+
+def _read_text(name: str, folder: int) -> str:
+    with suppress(OSError):
+        if stat.S_ISREG(os.lstat(name, dir_fd=folder).st_mode):
+            with os.fdopen(os.open(name, os.O_NOFOLLOW, dir_fd=folder), "rb") as file:
+                return file.read().decode(errors="replace")
+    return ""
