@@ -344,6 +344,7 @@ _PER_DEVICE = frozenset(
 """The codes whose assumptions are repeated for each device or port, with its name in the reason."""
 _DECISIVE = frozenset(
     {
+        AssumptionCode.BOOT_ERROR,
         AssumptionCode.CLUSTER_VLAN,
         AssumptionCode.COROSYNC_VERSION,
         AssumptionCode.FILE_NOT_READ,

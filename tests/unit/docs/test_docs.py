@@ -74,6 +74,9 @@ def test_yaml_block_loads_and_plans(block, tmp_path):
     path = tmp_path / "block.scenario.yaml"
     path.write_text(block, encoding="utf-8")
     given = keys(path)
+    if "init:" in block:  # the guide creates these folders in a shell block
+        for folder in ("common", "site/n1", "site/n2", "site/n3"):
+            (tmp_path / folder).mkdir(parents=True)
     if "inherits" in given:
         assert read_profile(path.rename(tmp_path / f"{read(path).get('name').text}.profile.yaml")).inherited()
         return
