@@ -90,6 +90,7 @@ def test_variant_schema_has_same_keys_and_requires_none() -> None:
         "firewall",
         "linux",
         "image",
+        "init",
         "port",
         "port_mtu",
         "starts",

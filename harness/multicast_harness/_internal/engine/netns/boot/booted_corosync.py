@@ -12,12 +12,12 @@ from syslog import LOG_NOTICE
 from multicast_harness._internal.engine.common.corosync_log import RingLogged, StartFailed
 from multicast_harness._internal.engine.common.daemon_messages import DaemonMessages
 from multicast_harness._internal.engine.common.probe_records import HostToolRecorder
-from multicast_harness._internal.engine.common.systemd_journal import JournalEntry, SystemEvent
 from multicast_harness._internal.engine.node_programs.corosync_node import identify_host
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.probes.program import Event, ProgramExited
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from ..workloads.probe_output import ToolOutput
+from .systemd_journal import JournalEntry, SystemEvent
 
 _UNIT = "corosync.service"
 _RING_SUBSYSTEM = "[TOTEM ]"

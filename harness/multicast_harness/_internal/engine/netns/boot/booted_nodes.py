@@ -8,7 +8,6 @@ from functools import partial
 from multicast_harness._internal.analysis.observations.boots import BootErrorKind, BootFinished
 from multicast_harness._internal.engine.common.base import Emit, Options
 from multicast_harness._internal.engine.common.programs import node_folder
-from multicast_harness._internal.engine.common.systemd_journal import JournalEntry, LoggedError, SystemEvent
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.booting import BOOT_LIMIT_S, JOURNAL_DELAY_S
@@ -25,6 +24,7 @@ from .booted_streams import BootedStreams
 from .booted_system import BootedSystem
 from .saved_settings import Setting, find_ignored_settings
 from .system_files import system_files
+from .systemd_journal import JournalEntry, LoggedError, SystemEvent
 
 _FIRMWARE_S = 1.0
 """The time for which a node that reboots itself is off."""

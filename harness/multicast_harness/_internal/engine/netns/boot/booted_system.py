@@ -10,19 +10,19 @@ from contextlib import ExitStack, suppress
 from multicast_harness._internal.analysis.observations.boots import BootError, BootErrorKind, JournalLine
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.programs import StartProgram
-from multicast_harness._internal.engine.common.systemd_journal import (
-    BOOT_SCRIPT,
-    BootLog,
-    JournalEntry,
-    LoggedError,
-    parse_entry,
-)
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import pidfd_send_signal
 from ..persistent.sandboxes import Sandboxes
 from ..recording.clock import Clock
 from ..workloads.probe_process import OutputLines
 from .system_files import LAST_UNIT
+from .systemd_journal import (
+    BOOT_SCRIPT,
+    BootLog,
+    JournalEntry,
+    LoggedError,
+    parse_entry,
+)
 
 
 class BootedSystem:

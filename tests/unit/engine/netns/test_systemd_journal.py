@@ -4,7 +4,7 @@ import json
 
 import pytest
 from multicast_harness._internal.analysis.observations.boots import BootErrorKind
-from multicast_harness._internal.engine.common.systemd_journal import BootLog, SystemEvent, parse_entry
+from multicast_harness._internal.engine.netns.boot.systemd_journal import BootLog, SystemEvent, parse_entry
 
 
 def entry(message, source="systemd", process="1", **fields):
