@@ -108,3 +108,4 @@ def test_short_forward_delay_is_assumed_if_a_trunk_may_lead_to_the_root():
     uplink = "interface GigabitEthernet1/0/24\n switchport mode trunk\n"
     found = settings(rack(more="spanning-tree vlan 44 forward-time 10\n") + uplink)
     assert found["stp"]["lines"]["forward_delay"] == "rack.cfg (assumed)"
+    assert "forward_delay" not in found["stp"]  # the default of the unknown root applies
