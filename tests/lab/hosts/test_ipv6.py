@@ -14,6 +14,7 @@ pytestmark = pytest.mark.lab
 
 ICMP, UDP = 58, 17
 QUERY, REPORT_V1, DONE_V1, REPORT_V2 = 130, 131, 132, 143
+NEIGHBOUR_SOLICITATION, NEIGHBOUR_ADVERTISEMENT = 135, 136
 
 
 def ran(folder, text, *, captures=()):
@@ -172,11 +173,18 @@ def test_capture_contains_only_scenario_traffic(tmp_path):
     )
     seen = packets(folder, "sw1", "p1")
     assert {packet.protocol for packet in seen} == {ICMP, UDP}
-    assert set(messages(seen)) <= {QUERY, REPORT_V1, REPORT_V2}
+    assert set(messages(seen)) <= {
+        QUERY,
+        REPORT_V1,
+        REPORT_V2,
+        NEIGHBOUR_SOLICITATION,
+        NEIGHBOUR_ADVERTISEMENT,
+    }
     assert messages(seen)[QUERY] >= 1
     sources = {str(packet.source) for packet in seen if packet.protocol == UDP}
     assert sources == {"fd77::1", "fd77::2"}
-    assert {packet.hop_limit for packet in seen if packet.protocol == ICMP} == {1}
+    with_one_hop = [packet for packet in seen if packet.hop_limit == 1]
+    assert set(messages(seen) - messages(with_one_hop)) == {NEIGHBOUR_SOLICITATION, NEIGHBOUR_ADVERTISEMENT}
 
 
 @pytest.mark.parametrize(("version", "report"), [(1, REPORT_V1), (2, REPORT_V2)])

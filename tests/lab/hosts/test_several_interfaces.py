@@ -1,6 +1,8 @@
-"""Nodes with two interfaces in one network: the kernel and the model answer by the same one."""
+"""Nodes with two interfaces in one network: the kernel and the model filter multicast in the same way."""
 
 import pytest
+from multicast_harness import run_scenario
+from multicast_harness._internal.analysis.verdicts.judge import Status
 
 from tests.lab.same_in_the_model import run_both
 
@@ -30,10 +32,18 @@ expect:
   - {deliver: totem, to: n1.eth1, result: none}
   - {deliver: totem, to: n2, result: all}
   - {deliver: other, result: none}
-  - {deliver: own, by: unicast, result: {matrix: {n1.eth1: m, n2.eth1: m, m: none}}}
+  - {deliver: own, by: unicast, to: m, until: 29s, result: all}
 """
 
 
 @pytest.mark.lab
 def test_node_with_two_interfaces_matches_model(tmp_path):
     run_both(tmp_path, SCENARIO)
+
+
+@pytest.mark.lab
+def test_unicast_passes_the_reverse_path_filter_because_the_other_interface_answers_arp(tmp_path):
+    path = tmp_path / "flux.scenario.yaml"
+    path.write_text(SCENARIO + "  - {deliver: own, by: unicast, until: 29s, result: all}\n", encoding="utf-8")
+
+    assert run_scenario(path, backend="netns", folder=tmp_path).status is Status.PASSED

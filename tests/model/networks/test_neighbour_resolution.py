@@ -100,6 +100,14 @@ def test_only_unicast_after_a_relevant_step_lists_the_assumption(tmp_path, steps
     assert causes(plan, "netns") == [[], [], []]
 
 
+@pytest.mark.parametrize(("until", "expected"), [("26s", []), ("29s", ["path-change"])])
+def test_expected_loss_at_the_end_of_an_outage_depends_on_queued_packets(tmp_path, until, expected):
+    plan = plan_with(tmp_path, steps=SILENCE + ", {at: 30s, restore: {between: [sw1, sw2]}}")
+    loss = f"  - {{deliver: mesh, by: unicast, from: 11s, until: {until}, result: none}}\n"
+
+    assert causes(plan_of(tmp_path, plan.file.read_text() + loss), "model")[-1] == expected
+
+
 @pytest.mark.parametrize("transport", ["knet", "udpu", "udp"])
 @pytest.mark.parametrize(
     ("cables", "expected"), [(("swb", "swa"), ["other-interface"]), (("swa", "swb"), [])]

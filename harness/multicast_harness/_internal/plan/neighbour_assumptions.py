@@ -12,7 +12,7 @@ from itertools import combinations, product
 
 from ..assumptions import AssumptionCode
 from ..net.protocols.dialect import Dialect
-from .neighbours import has_unknown_behaviour, multicast_clusters, unicast_traffic
+from .neighbours import PROBES_S, has_unknown_behaviour, multicast_clusters, unicast_traffic
 from .topology.next_hops import Routes
 from .types.conditional import AssumptionCondition, ConditionalAssumption
 from .types.devices import HostCommand
@@ -20,8 +20,6 @@ from .types.impairment import FrameKind
 from .types.model import ActionKind, Cast, End, ImpairedEnd, Plan, PlanHost
 from .types.multicast_paths import find_domains
 
-_PROBES_S = 2.0
-"""The shortest loss that can make an entry fail, because it covers all three unicast probes (arp(7))."""
 _HEAVY_LOSS = 0.1
 """The loss in both directions at which about 1% of the checks of an entry lose all three probes."""
 _FAILOVERS = frozenset({ActionKind.TOPOLOGY_CHANGE, ActionKind.CHANGE_OVER})
@@ -209,7 +207,7 @@ def _classify(losses: dict[End, float], end: End, peer: End | None) -> str:
 
 def _ended(cause: _Cause, at_s: float, line: int) -> Iterator[_Cause]:
     """Yield the cause for a loss that ends at ``at_s``. A loss from the start prevents the first request."""
-    fails_s = cause.at_s + _PROBES_S if cause.at_s > 0 else 0.0
+    fails_s = cause.at_s + PROBES_S if cause.at_s > 0 else 0.0
     if at_s <= fails_s:
         return
     if cause.name != "outage":

@@ -24,6 +24,10 @@ MAX_SCALED_SPEED = 100
 """The highest speed for the neighbour timers, because the kernel repeats a request after 10 ms at the
 earliest.
 """
+PROBES_S = 2.0
+"""The shortest loss that can make an entry fail, because it covers all three unicast probes (arp(7))."""
+QUEUED_S = 3.0
+"""How long a host queues packets while it resolves an address, which lets them survive an outage."""
 _AVOIDABLE = frozenset({AssumptionCondition.PERMANENT_NEIGHBOURS, AssumptionCondition.UNPLANNED_STEPS})
 
 

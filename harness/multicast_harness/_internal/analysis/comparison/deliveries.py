@@ -6,7 +6,9 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from multicast_harness._internal.plan.neighbours import PROBES_S, QUEUED_S
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition
+from multicast_harness._internal.plan.types.devices import targets_bond_member
 from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 from ..observations.history import History
 from ..observations.schedule import near
@@ -97,11 +99,13 @@ class Deliveries:
         has_resolved = self._left.has_resolved_neighbours or self._right.has_resolved_neighbours
         if stream.cast is not Cast.UNICAST or not has_resolved:
             return math.inf
-        times_s = (
-            item.from_s
-            for item in self._plan.conditional_assumptions
-            if item.condition is AssumptionCondition.PERMANENT_NEIGHBOURS and stream.name in item.subjects
-        )
+        times_s = []
+        for item in self._plan.conditional_assumptions:
+            if item.condition is AssumptionCondition.PERMANENT_NEIGHBOURS and stream.name in item.subjects:
+                ends_outage = item.assumption.parameter("cause") == "path-change"
+                times_s.append(max(0.0, item.from_s - QUEUED_S) if ends_outage else item.from_s)
+        # A bond can hash the requests to a faulty member, and the datagrams to a working member.
+        times_s += [item.at_s + PROBES_S for item in self._plan.actions if targets_bond_member(item.impaired)]
         return min(times_s, default=math.inf)
 
     def notes(self) -> tuple[str, ...]:

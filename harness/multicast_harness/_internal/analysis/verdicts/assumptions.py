@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.fragmented_flows import fragmented_flows
-from multicast_harness._internal.plan.neighbours import crosses_router, unicast_traffic
+from multicast_harness._internal.plan.neighbours import QUEUED_S, crosses_router, unicast_traffic
 from multicast_harness._internal.plan.types.conditional import AssumptionCondition, ConditionalAssumption
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import (
@@ -24,10 +24,14 @@ from multicast_harness._internal.plan.types.model import (
     Expectation,
     ExpectCluster,
     ExpectConnections,
+    ExpectDelivery,
     ExpectFound,
+    ExpectMatrix,
     ExpectProgram,
     ExpectQueries,
     ExpectReport,
+    ExpectSilence,
+    ExpectStop,
     ExpectTables,
     Plan,
     Subject,
@@ -198,7 +202,11 @@ class Selector:
 
     def _depends_on_neighbours(self, item: ConditionalAssumption, expectation: Expectation) -> bool:
         traffic = _unicast_of(self._plan, expectation).intersection(item.subjects)
-        if not traffic or end_time_s(expectation) < item.from_s:
+        from_s = item.from_s
+        ends_outage = item.assumption.parameter("cause") == "path-change"
+        if ends_outage and _requires_loss(expectation) and not self._history.is_from_earlier_release:
+            from_s -= QUEUED_S
+        if not traffic or end_time_s(expectation) < from_s:
             return False
         if item.condition is AssumptionCondition.UNSCALED_TIMERS:
             return self._plan.speed > 1
@@ -258,6 +266,13 @@ def _tool_of(plan: Plan, expectation: Expectation) -> PlanTool | None:
     if isinstance(expectation, ExpectCluster | ExpectFound | ExpectReport):
         return next((tool for tool in plan.tools if tool.number == expectation.tool), None)
     return None
+
+
+def _requires_loss(expectation: Expectation) -> bool:
+    """Return whether the late delivery of a stream's datagram can violate an expectation."""
+    if isinstance(expectation, ExpectDelivery):
+        return expectation.loss_at_least > 0
+    return isinstance(expectation, ExpectMatrix | ExpectStop | ExpectSilence)
 
 
 def _unicast_of(plan: Plan, expectation: Expectation) -> set[str]:
