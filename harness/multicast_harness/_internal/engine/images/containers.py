@@ -87,6 +87,9 @@ def _unpack(name: str, activity: str, workspace: Workspace) -> PreparedImage:
         intended = attributes.read_tree(workspace.root)
     else:
         intended = read_layers(_list_layers(workspace), workspace.root)
+        # The rootless configuration lacks the user's supplementary groups.
+        describe = ("umoci", "raw", "runtime-config", "--image=layout:image", f"--rootfs={workspace.root}")
+        workspace.run("reading the groups", (*describe, str(workspace.bundle / CONFIG_FILE)))
     attributes.record(workspace.root, intended)
 
     # The configuration lists the digests of the layers, so its digest identifies the whole image.

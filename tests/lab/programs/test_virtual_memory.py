@@ -1,0 +1,30 @@
+"""A lab in virtual time has the memory that the user specifies, and reports a lack of it."""
+
+import pytest
+from multicast_harness import open_lab
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.engine.virtual.memory import SIZE_VARIABLE
+from multicast_harness._internal.errors import HostError, LabError
+
+pytestmark = [pytest.mark.lab, pytest.mark.slow]
+SCENARIO = """\
+scenario: One node
+source: a test
+network:
+  switches: {sw1: {profile: class-d}}
+  nodes: {n1: {on: sw1}}
+"""
+
+
+def test_lack_of_memory_is_an_error_although_the_program_hides_it(tmp_path, monkeypatch):
+    try:
+        backends.create("virtual").check_host()
+    except HostError as error:
+        pytest.skip(str(error))
+    monkeypatch.setenv(SIZE_VARIABLE, "256")
+    (tmp_path / "a.scenario.yaml").write_text(SCENARIO)
+    with (
+        pytest.raises(LabError, match=f"256 MB.*dd.*{SIZE_VARIABLE}"),
+        open_lab("a.scenario.yaml", backend="virtual", directory=tmp_path, folder=tmp_path) as lab,
+    ):
+        lab.nodes["n1"].run("sh", "-c", "dd if=/dev/zero of=/dev/null bs=300M count=1 || true")
