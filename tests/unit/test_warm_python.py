@@ -2,12 +2,17 @@
 
 import subprocess
 import sys
+from pathlib import Path
 
+import multicast_harness
 import pytest
+
+from support.processes.warm_python import serve
 
 pytestmark = pytest.mark.usefixtures("warm_python")
 
 LIMIT_S = 120
+REAL_PYTHON = sys.executable
 
 
 def python(*arguments, **options):
@@ -43,3 +48,18 @@ def test_program_ends_when_the_command_is_killed():
         assert process.stdout.readline() == "ready\n"
         process.kill()
         assert process.communicate(timeout=LIMIT_S) == ("", None)  # the program has closed the pipe
+
+
+@pytest.mark.slow
+def test_server_imports_the_copy_of_the_package_in_pythonpath(tmp_path, monkeypatch):
+    copy = tmp_path / "copy" / "multicast_harness"
+    copy.parent.mkdir()
+    copy.symlink_to(Path(multicast_harness.__file__).parent)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PYTHONPATH", "copy")
+    monkeypatch.setenv("PYTHONDONTWRITEBYTECODE", "1")  # the copy shares the cache of the original
+    monkeypatch.setattr(sys, "executable", REAL_PYTHON)
+    with serve() as command:
+        monkeypatch.setattr(sys, "executable", str(command))
+        done = python("-c", "import multicast_harness; print(multicast_harness.__path__[0])")
+    assert done.stdout == f"{copy}\n"

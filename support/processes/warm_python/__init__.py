@@ -6,7 +6,8 @@ command requests a fork with its own arguments, environment, working directory a
 The command accepts ``-m MODULE`` or ``-c CODE``, optionally after ``-u`` and ``-B``. The fork is killed when
 the command ends. The fork does not receive the command's signals, does not inherit its namespaces, limits or
 terminal, and has the same hash seed as all other forks. Use a real interpreter to test any of these, or to
-test which modules are imported.
+test which modules are imported. The server imports the harness with the ``PYTHONPATH`` of the test session,
+so a single command cannot select another copy.
 
 The command's folder also contains ``mcast`` and ``pytest`` commands that use the server.
 """
@@ -27,6 +28,15 @@ HERE = Path(__file__).parent
 COMMANDS = {"python": "", "mcast": "-m multicast_harness", "pytest": "-m pytest"}
 
 
+def _server_environment() -> dict[str, str]:
+    """Return this environment with an absolute ``PYTHONPATH``, because the server runs in another folder."""
+    environment = dict(os.environ)
+    if path := environment.get("PYTHONPATH"):
+        folders = (str(Path(entry).absolute()) for entry in path.split(os.pathsep))
+        environment["PYTHONPATH"] = os.pathsep.join(folders)
+    return environment
+
+
 @contextmanager
 def serve() -> Iterator[Path]:
     """Run the fork server for the duration of the block, and yield the path of the command."""
@@ -42,7 +52,7 @@ def serve() -> Iterator[Path]:
             server = subprocess.Popen(
                 (sys.executable, "-P", HERE / "server.py", str(listener.fileno()), command),
                 cwd=name,
-                env={key: value for key, value in os.environ.items() if key != "PYTHONPATH"},
+                env=_server_environment(),
                 stdin=subprocess.PIPE,
                 stdout=subprocess.DEVNULL,
                 pass_fds=(listener.fileno(),),
