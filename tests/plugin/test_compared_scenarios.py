@@ -82,6 +82,20 @@ def test_declared_quirk_is_reported_and_passes(pytester: pytest.Pytester, scenar
     )
 
 
+@pytest.mark.parametrize("quirk", ["", "a measured habit"])
+def test_inconclusive_comparison_fails(pytester: pytest.Pytester, scenario: Scenario, quirk: str) -> None:
+    scenario("a", "uncertain", quirk=quirk)
+
+    session = pytester.inline_run(
+        "--harness-backend=fake", "--harness-compare=fake-virtual", "--harness-no-retry"
+    )
+
+    session.assertoutcome(failed=1)
+    outcome = session.getcall("pytest_runtest_call").item.outcome
+    assert (outcome.status.value, outcome.comparison.agreement.value) == ("passed", "inconclusive")
+    assert outcome.exit_code == 1
+
+
 def test_in_process_backend_can_be_the_primary_backend(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "parts")
 

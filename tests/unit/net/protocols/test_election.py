@@ -131,3 +131,24 @@ def test_replaying_changes_reproduces_elected_querier(heard, zero_wins):
             known.remove((change.address, change.port))
     assert made.elected is not None
     assert known == [(made.elected.address, made.elected.port)]
+
+
+@pytest.mark.parametrize("first_come", [False, True])
+@pytest.mark.parametrize("own", [None, OWN])
+def test_querier_that_moves_is_recorded_on_its_new_port(own, first_come):
+    made = election(own=own)
+    made.first_come = first_come
+    made.receive_query(LOWER, "p1", 0.0)
+    changes = made.receive_query(LOWER, "p2", 10.0)
+    assert [(change.port, change.present) for change in changes] == [("p1", False), ("p2", True)]
+    assert made.receive_query(LOWER, "p2", 20.0) == []
+    assert made.next_deadline() == 275.0
+
+
+def test_losing_querier_that_has_moved_takes_over_on_its_new_port():
+    made = election(own=None)
+    made.receive_query(LOWEST, "p1", 0.0)
+    made.receive_query(LOWER, "p2", 1.0)
+    made.receive_query(LOWER, "p1", 100.0)
+    made.expire(300.0)
+    assert made.elected == ElectedQuerier(address=LOWER, port="p1")

@@ -99,6 +99,18 @@ def test_only_the_last_members_leave_is_relayed():
     assert sent_to(bench.leave("p2")) == ["p4"]
 
 
+@pytest.mark.parametrize("fast_leave", [False, True])
+@pytest.mark.parametrize(
+    ("members", "relayed_to"), [((), ["p4"]), (("p1",), ["p4"]), (("p2",), []), (("p1", "p2"), [])]
+)
+def test_leave_is_suppressed_only_if_another_port_is_a_member(members, relayed_to, fast_leave):
+    bench = suppressing(fast_leave=fast_leave)
+    bench.join("p3", OTHER_GROUP)
+    for port in members:
+        bench.join(port)
+    assert sent_to(bench.leave("p1")) == relayed_to
+
+
 def test_join_after_last_leave_is_relayed():
     bench = suppressing(fast_leave=True)
     bench.join("p1")
