@@ -1,7 +1,8 @@
 """Proof of cause: no shipped fault shows itself once its fix is applied, and no fix holds with its fault.
 
 Each variant runs once. The expectations of the fault are judged on what was seen with the fix, and the other
-way round: at least one must fail, or the scenario could not tell the two apart.
+way round: at least one must fail, or the scenario could not tell the two apart. Each bound of a variant's
+own expectations is also contradicted, and must then fail.
 
 ``SCENARIO_RUNS`` names the folder where ``pytest scenarios/`` has just left its runs. Those are judged then,
 and no lab runs a second time.
@@ -24,12 +25,12 @@ from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.scenario.model import VariantRole
 
-from support.scenarios import bundled
+from support.scenarios.bundled import PLANS
+from support.scenarios.contradictions import undetected_contradictions
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("labs of a pool")]
 
 LEFT = os.environ.get("SCENARIO_RUNS")
-PLANS = {name: plan for name, plan in bundled.PLANS.items() if plan.role}
 
 
 def pairs():
@@ -100,8 +101,8 @@ def runs(chosen, tmp_path_factory):
     with Pool() as pool:
         found = Runs(pool, tmp_path_factory.mktemp("runs"))
         for item in chosen(__file__):
-            found.submit(item.callspec.params["fault"])
-            found.submit(item.callspec.params["fix"])
+            for name in item.callspec.params.values():
+                found.submit(name)
         yield found
 
 
@@ -128,3 +129,8 @@ def test_expectations_distinguish_fault_from_fix(fault, fix, runs):
     fix_when_faulty = statuses(fault, fix, runs)
     assert Status.FAILED in fault_when_fixed.values(), f"{fault} is seen with its fix too: {fault_when_fixed}"
     assert Status.FAILED in fix_when_faulty.values(), f"{fix} holds without the fix too: {fix_when_faulty}"
+
+
+@pytest.mark.parametrize("name", PLANS)
+def test_run_fails_each_contradicted_bound(name, runs):
+    assert undetected_contradictions(*runs.observed(name)) == []

@@ -12,6 +12,7 @@ import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.scenario.model import VariantRole
 
+from support.scenarios.contradictions import undetected_contradictions
 from tests.model.shipped import PLANS, records, together
 
 pytestmark = pytest.mark.slow
@@ -41,3 +42,8 @@ def test_prediction_distinguishes_fault_from_fix(fault, fix):
     fix_when_faulty = {text: one.status for text, one in judged(fault, fix).items()}
     assert Status.FAILED in fault_when_fixed.values(), fault_when_fixed
     assert Status.FAILED in fix_when_faulty.values(), fix_when_faulty
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_prediction_fails_each_contradicted_bound(name):
+    assert undetected_contradictions(PLANS[name], records(name)) == []
