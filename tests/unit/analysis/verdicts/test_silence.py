@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import Membership
+from multicast_harness._internal.analysis.observations.model import Membership, Sent
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.plan.types.model import UNBOUNDED, Audience, ExpectSilence
 
@@ -81,3 +81,14 @@ def test_minimum_gap_can_be_expected():
 def test_window_without_datagrams_is_inconclusive():
     empty = replace(silence(most_s=1.0), subject=subject(PLAN, 60.0, 70.0))
     assert one(empty, everything).status is Status.INCONCLUSIVE
+
+
+@pytest.mark.parametrize("error", ["", "Operation not permitted"])
+@pytest.mark.parametrize(("nodes", "status"), [(2, Status.FAILED), (3, Status.PASSED)])
+def test_receiver_has_a_gap_if_its_only_sender_sends_nothing(nodes, status, error):
+    the_plan = plan(nodes)
+    records = [record for record in traffic(the_plan) if record.sender != "n1"]
+    if error:
+        records.append(Sent(at_s=59.0, stream=1, sender="n1", first=0, count=60, error=error))
+    (verdict,) = judge(the_plan, run(the_plan, records), [silence(most_s=2.0)])
+    assert verdict.status is status

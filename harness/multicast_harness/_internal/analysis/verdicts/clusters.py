@@ -49,7 +49,8 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
             status=Status.PASSED,
             expected=expected,
             got=got,
-            rests_on_absence=_expects_split(expectation, cluster),
+            rests_on_absence=_expects_split(expectation, cluster)
+            or _expects_lost_quorum(history, expectation, cluster),
             receivers=everybody,
         )
     if _matches_near(history, expectation, cluster, history.guard_s):
@@ -152,6 +153,13 @@ def _expects_split(expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
     parts = any(len(members) < len(cluster.hosts) for _, members in expectation.members or ())
     broken = expectation.new_rings is not None and expectation.new_rings[0] > 0
     return expectation.whole is False or parts or broken
+
+
+def _expects_lost_quorum(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> bool:
+    """Return whether the expectation requires a running node to be without quorum."""
+    if expectation.quorate is None:
+        return False
+    return not set(_rings(history, cluster, expectation.at_s)) <= set(expectation.quorate)
 
 
 def _has_excess_members(history: History, expectation: ExpectCluster, cluster: PlanCorosync) -> bool:

@@ -82,7 +82,7 @@ def _mismatches(
             after_s = first_contact_s(history, tool, host, peer) - max(
                 tool.start_of(host), tool.start_of(peer)
             )
-            if abs(after_s - expectation.within_s) <= slack_s:
+            if slack_s and abs(after_s - expectation.within_s) <= slack_s:
                 continue
             found = after_s <= expectation.within_s
             if found is not bool(expectation.others):

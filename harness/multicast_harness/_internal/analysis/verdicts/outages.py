@@ -164,7 +164,11 @@ def _device_vote(
     wanted = (
         "the quorum device votes for all nodes" if is_expected else "a node lacks the quorum device's vote"
     )
-    check = Check(status=Status.PASSED, expected="" if is_expected is None else wanted)
+    check = Check(
+        status=Status.PASSED,
+        expected="" if is_expected is None else wanted,
+        rests_on_absence=is_expected is False,
+    )
     running = (node for node in cluster.hosts if history.clusters.is_running(node, at_s))
     if nodes := without_device_vote(history, cluster, at_s):
         from ..explanation.quorum import explain_device_vote  # noqa: PLC0415  most devices vote
@@ -194,7 +198,7 @@ def _has_device(history: History, cluster: PlanCorosync, at_s: float) -> bool:
 
 def _link_down(history: History, cluster: PlanCorosync, at_s: float) -> Check:
     """Check that at least one link is down."""
-    check = Check(status=Status.PASSED, expected="a kronosnet link is down")
+    check = Check(status=Status.PASSED, expected="a kronosnet link is down", rests_on_absence=True)
     if not has_link_records(history, cluster):
         return replace(check, status=Status.INCONCLUSIVE, got="the run has no records of the links")
     if down := down_links(history, cluster, at_s):

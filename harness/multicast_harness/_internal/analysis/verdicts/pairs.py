@@ -129,12 +129,14 @@ class Selection:
     sent: int
 
 
-def select(history: History, subject: Subject, *, unasked: bool = False) -> Selection:
+def select(
+    history: History, subject: Subject, *, unasked: bool = False, with_unsent: bool = False
+) -> Selection:
     """Select the sender/receiver pairs and the datagrams that an expectation evaluates.
 
     With ``unasked``, consider only datagrams sent while a host was not a member, regardless of which
     receivers the expectation selects. ``Audience.MEMBERS`` then means the hosts that are members of any of
-    the streams at any time.
+    the streams at any time. ``with_unsent`` also evaluates the scheduled datagrams that were not sent.
     """
     pairs: list[Pair] = []
     silent: list[SilentSender] = []
@@ -152,7 +154,7 @@ def select(history: History, subject: Subject, *, unasked: bool = False) -> Sele
             sent_count += size(sent)
             if wanted and not sent:
                 silent.append(_silent(stream, sender, wanted, flow))
-            judged = subtract(sent, history.contested(number))
+            judged = subtract(wanted if with_unsent else sent, history.contested(number))
             pairs.extend(chooser.pairs_of(sender, flow, judged))
     return Selection(
         hosts=tuple(host.name for host in history.plan.hosts),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from multicast_harness._internal.plan.types.model import ExpectQueries
+from multicast_harness._internal.plan.types.model import UNBOUNDED, ExpectQueries
 from ..explanation.network_state import NetworkState
 from ..explanation.reasons import sentences
 from ..observations.history import History
@@ -35,7 +35,7 @@ def evaluate_queries(history: History, expectation: ExpectQueries, slack_s: floa
             status=Status.PASSED,
             expected=expected,
             got=f"{phrases.names(expectation.hosts)} received the expected number of queries",
-            rests_on_absence=least == 0,
+            rests_on_absence=most < UNBOUNDED,
             receivers=hosts,
         )
     got = "; ".join(f"{host} {_describe_received(history, expectation, host)}" for host in wrong)

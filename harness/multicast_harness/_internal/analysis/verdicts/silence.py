@@ -23,7 +23,7 @@ from ..observations.schedule import first_due
 from ..observations.spans import Spans, intersect, normalise, subtract
 from . import phrases
 from .finding import Finding, compose, describe_unevaluated_hosts, finding_without_data
-from .pairs import Pair, Violation, select, since_leave
+from .pairs import Pair, Selection, Violation, select, since_leave
 
 _ROUNDING_S = 1e-6
 _TICKS = 1_000_000
@@ -64,11 +64,10 @@ def evaluate_silence(history: History, expectation: ExpectSilence) -> Finding:
     selection = select(history, subject)
     if nothing := finding_without_data(selection, subject, expected, demands=False):
         return nothing
-    pairs: dict[ReceptionKey, list[Pair]] = {}
-    for pair in selection.pairs:
-        stream = pair.stream
-        key = (stream.name, stream.cast, str(stream.group), pair.receiver)
-        pairs.setdefault(key, []).append(pair)
+    pairs = _by_reception(selection)
+    if selection.sent < selection.due:  # a receiver has no pair if none of its senders has sent anything
+        for key, unsent in _by_reception(select(history, subject, with_unsent=True)).items():
+            pairs.setdefault(key, unsent)
     longest = [
         max(_silences(history, subject, key, own), key=lambda gap: gap.length_s) for key, own in pairs.items()
     ]
@@ -85,6 +84,15 @@ def evaluate_silence(history: History, expectation: ExpectSilence) -> Finding:
         unjudged=describe_unevaluated_hosts(selection, subject, demands=False),
     )
     return replace(finding, conclusion=_conclusion(too_long, too_short)) if violations else finding
+
+
+def _by_reception(selection: Selection) -> dict[ReceptionKey, list[Pair]]:
+    pairs: dict[ReceptionKey, list[Pair]] = {}
+    for pair in selection.pairs:
+        stream = pair.stream
+        key = (stream.name, stream.cast, str(stream.group), pair.receiver)
+        pairs.setdefault(key, []).append(pair)
+    return pairs
 
 
 def _conclusion(too_long: Sequence[_Silence], too_short: Sequence[_Silence]) -> str:

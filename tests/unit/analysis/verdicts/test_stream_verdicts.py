@@ -1,0 +1,138 @@
+"""One faulty pair, period or table entry fails an expectation, even if it is not the first."""
+
+from dataclasses import replace
+
+import pytest
+from multicast_harness._internal.analysis.observations.model import (
+    Arrived,
+    HostDisturbance,
+    Membership,
+    Queried,
+    Sent,
+    StepExecuted,
+)
+
+from tests.unit.analysis.verdicts.recorded_runs import (
+    DELAY,
+    DROP,
+    FAILED,
+    INCONCLUSIVE,
+    NODES,
+    PASSED,
+    verdict_of,
+)
+
+STREAM = "traffic: {ring: {group: 239.1.1.1, rate: 1/s, senders: n, receivers: n}}"
+STEP = StepExecuted(at_s=10.0, text="a step that divides the evaluated datagrams into two ranges")
+REJOIN = [Membership(at_s=at_s, node="n3", stream=1, joined=at_s > 11) for at_s in (10.5, 12.5)]
+MATRIX = "deliver: ring, result: {matrix: {n1: [n2, n3], n2: [n1, n3]}}"
+
+
+def arrivals(first, end, sender="n2", hosts=("n3",), flooded=()):
+    return Arrived(
+        at_s=first, stream=1, sender=sender, sequence=first, count=end - first, hosts=hosts, flooded=flooded
+    )
+
+
+def sent(sender, error=""):
+    return Sent(at_s=99.0, stream=1, sender=sender, first=0, count=100, error=error)
+
+
+FROM_N1 = (sent("n1"), arrivals(0, 100, "n1", ("n2", "n3")))
+OTHER_PAIRS = (*FROM_N1, sent("n2"), arrivals(0, 100, hosts=("n1",)))
+COMPLETE = arrivals(0, 100)
+WITH_GAP = (arrivals(0, 50), arrivals(60, 100))
+
+
+@pytest.mark.parametrize(
+    ("expectation", "records", "status"),
+    [
+        ("deliver: ring, result: all, duplicates: 0", [COMPLETE, STEP], PASSED),
+        ("deliver: ring, result: all", [*WITH_GAP, STEP], FAILED),
+        ("deliver: ring, result: all, duplicates: 0", [COMPLETE, arrivals(50, 51), DROP], FAILED),
+        ("deliver: ring, result: all, duplicates: 1", [COMPLETE, arrivals(5, 6, hosts=("n1",))], FAILED),
+        (
+            "deliver: ring, to: n3, result: {loss: {at_most: 20%}}, duplicates: {at_least: 1}",
+            WITH_GAP,
+            FAILED,
+        ),
+        (
+            "deliver: ring, to: idle, result: none",
+            [STEP, arrivals(50, 51, hosts=(), flooded=("idle",))],
+            FAILED,
+        ),
+        ("deliver: ring, to: n3, result: none", [replace(DROP, host="n1")], PASSED),
+        ("deliver: ring, to: n3, result: none", [replace(DROP, host="n1"), DROP], INCONCLUSIVE),
+        ("silence: ring, at_most: 2s", [COMPLETE, *REJOIN, DROP], PASSED),
+        ("silence: ring, at_most: 2s", [*WITH_GAP, *REJOIN], FAILED),
+        ("silence: ring, at_most: 2s", [arrivals(0, 100, hosts=(), flooded=("n3",))], FAILED),
+        ("silence: ring, at_most: 10.8s", [*WITH_GAP, DELAY], INCONCLUSIVE),
+        ("silence: ring, to: n3, at_least: 5s", WITH_GAP, PASSED),
+        ("silence: ring, to: n3, at_least: 5s", [*WITH_GAP, DROP], INCONCLUSIVE),
+        (
+            "silence: ring, to: [n3, idle], at_least: 5s",
+            [arrivals(0, 100, hosts=(), flooded=("idle",))],
+            FAILED,
+        ),
+        (
+            "silence: ring, to: n3, at_most: 2s",
+            [REJOIN[0], arrivals(0, 11), arrivals(11, 100, hosts=(), flooded=("n3",))],
+            FAILED,
+        ),
+    ],
+)
+def test_last_receiver_decides_the_verdict(expectation, records, status):
+    assert verdict_of(STREAM, f"{expectation}, senders: n2", [*OTHER_PAIRS, *records]).status is status
+
+
+@pytest.mark.parametrize(("hosts", "status"), [(("n1", "n3"), PASSED), (("n1",), FAILED)])
+def test_each_listed_pair_of_a_matrix_needs_its_duplicates(hosts, status):
+    records = [*OTHER_PAIRS, COMPLETE, arrivals(5, 6, "n1", ("n2", "n3")), arrivals(5, 6, hosts=hosts)]
+    assert verdict_of(STREAM, f"{MATRIX}, duplicates: 1", records).status is status
+
+
+@pytest.mark.parametrize(
+    ("expectation", "records", "status"),
+    [
+        (MATRIX, FROM_N1, INCONCLUSIVE),
+        (MATRIX, [sent("n2", "Operation not permitted")], FAILED),
+        ("deliver: ring, result: {matrix: {n1: none}}", [], INCONCLUSIVE),
+        ("heals: ring, after: 5s, within: 1s", FROM_N1, INCONCLUSIVE),
+        ("stops: ring, between: [45s, 55s]", [sent("n1"), arrivals(0, 50, "n1", ("n2", "n3"))], INCONCLUSIVE),
+    ],
+)
+def test_sender_that_sends_nothing_prevents_a_pass(expectation, records, status):
+    assert verdict_of(STREAM, expectation, records).status is status
+
+
+@pytest.mark.parametrize("disturbance", [DROP, HostDisturbance(at_s=2.0, what="aborted", host="n3")])
+def test_later_disturbance_of_any_receiver_prevents_a_pass(disturbance):
+    records = [*map(sent, NODES), DELAY]
+    assert verdict_of(STREAM, "deliver: ring, result: none", records).status is PASSED
+    assert verdict_of(STREAM, "deliver: ring, result: none", [*records, disturbance]).status is INCONCLUSIVE
+
+
+@pytest.mark.parametrize(("ports", "status"), [("none", PASSED), ("n1", FAILED)])
+def test_each_group_of_a_table_is_compared(ports, status):
+    expectation = f"switch: sw1, at: 5s, groups: {{239.1.1.1: none, 239.1.1.2: {ports}}}"
+    assert verdict_of(STREAM, expectation, []).status is status
+
+
+@pytest.mark.parametrize(
+    ("count", "times_s", "disturbance", "status"),
+    [
+        ("{at_least: 1}", (15, 15), DROP, PASSED),
+        ("1", (15, 15), DROP, INCONCLUSIVE),
+        ("1", (9.8, 9.8), DELAY, INCONCLUSIVE),
+        ("1", (9.9995, 5), DELAY, FAILED),
+    ],
+)
+def test_host_load_affects_a_query_count_only_if_it_can_change_the_result(
+    count, times_s, disturbance, status
+):
+    queries = [
+        Queried(at_s=at_s, host=host, source="10.77.0.9", version=2)
+        for host, at_s in zip(("n2", "n3"), times_s, strict=True)
+    ]
+    expectation = f"queries: [n2, n3], from: 10s, count: {count}"
+    assert verdict_of(STREAM, expectation, [*queries, disturbance]).status is status
