@@ -9,7 +9,10 @@ from __future__ import annotations
 from itertools import product
 
 import pytest
+from multicast_harness import load_scenario
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
+from multicast_harness._internal.engine.runner.outcome import Outcome
+from multicast_harness._internal.engine.runner.review.checks import with_review
 from multicast_harness._internal.scenario.model import VariantRole
 
 from support.scenarios.contradictions import undetected_contradictions
@@ -47,3 +50,12 @@ def test_prediction_distinguishes_fault_from_fix(fault, fix):
 @pytest.mark.parametrize("name", NAMES)
 def test_prediction_fails_each_contradicted_bound(name):
     assert undetected_contradictions(PLANS[name], records(name)) == []
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_review_confirms_each_fix_and_adds_no_warning(name):
+    plan = PLANS[name]
+    passed = Outcome(plan=plan, backend="model", virtual=True, status=Status.PASSED)
+    review = with_review(passed, records(name), load_scenario(plan.file, plan.variant)).review
+    assert (review.doubts, review.warnings) == ((), ())
+    assert [control.state for control in review.controls[-1:]] == (["violated"] if plan.role == "fix" else [])
