@@ -5,7 +5,17 @@ from __future__ import annotations
 import re
 import shutil
 import subprocess
+from contextlib import AbstractContextManager
 from pathlib import Path
+from unittest import mock
+
+from multicast_harness._internal import caches
+
+
+def image_cache_in(folder: Path) -> AbstractContextManager[object]:
+    """Keep the images of a ``with`` block out of the user's cache."""
+    usual = caches.folder
+    return mock.patch.object(caches, "folder", lambda name: folder if name == "images" else usual(name))
 
 
 def program_layer(*names: str) -> dict[str, bytes]:

@@ -8,14 +8,13 @@ from pathlib import PurePath
 
 import pytest
 from multicast_harness import open_lab, run_scenario
-from multicast_harness._internal import caches
 from multicast_harness._internal.engine.common.programs import ProgramStartError
 from multicast_harness._internal.engine.kernels import cache as kernel_cache
 from multicast_harness._internal.engine.runner import backends, plan_file
 from multicast_harness._internal.errors import ExitCode, HostError, ImageError, ScenarioError
 
 from support.fakes.images import write_archive
-from support.fakes.runnable_images import program_layer, write_root
+from support.fakes.runnable_images import image_cache_in, program_layer, write_root
 from tests.lab import another_user
 
 pytestmark = [
@@ -66,9 +65,7 @@ def project(tmp_path_factory):
     for name in ("old", "new"):
         write_root(folder / name, programs | {"version": name.encode(), "run/app/stale": b""})
     (folder / "a.scenario.yaml").write_text(NETWORK + DEFAULT_COMMAND)
-    usual = caches.folder
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(caches, "folder", lambda name: folder / "cache" if name == "images" else usual(name))
+    with image_cache_in(folder / "cache"):
         yield folder
 
 

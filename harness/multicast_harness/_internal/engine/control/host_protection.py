@@ -7,6 +7,7 @@ restrictions. They prevent accidents, not attacks: a program is still root and c
 
 from __future__ import annotations
 
+import glob
 import os
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -105,7 +106,7 @@ def keeping_files_hidden() -> Iterator[None]:
 
 def host_files() -> list[Path]:
     """Return the existing files that match ``HOST_FILES``."""
-    files = (path.resolve() for pattern in HOST_FILES for path in Path("/").glob(pattern))
+    files = (Path(name).resolve() for pattern in HOST_FILES for name in glob.glob(f"/{pattern}"))  # noqa: PTH207  faster
     return sorted({file for file in files if file.exists() and not file.is_dir()})
 
 

@@ -24,6 +24,8 @@ _SHARED_MULTICAST_DAEMONS, _PER_MULTICAST_DAEMON_MB = 3, 384
 """The same limits for multicast. A daemon grows to about 330 MB while its ring loses multicast under load."""
 _PER_BOOTED_NODE_MB = 512
 """The memory for systemd and its services, which may include corosync."""
+_SHARED_CONTAINERS, _PER_CONTAINER_MB = 4, 32
+"""The number of containers that fit in the usual memory, and the size of each further process 1."""
 _SHARED = "/dev/shm"  # noqa: S108  the kernel creates an unlinked file there
 
 
@@ -38,7 +40,10 @@ def limit_mb(plan: Plan) -> int:
         sum(len(cluster.hosts) for cluster in clusters),
         uses_multicast=any(cluster.transport.needs_multicast for cluster in clusters),
     )
-    return max(for_clusters_mb, _PER_BOOTED_NODE_MB * len(plan.booted_nodes))
+    with_image = {host.owner for host in plan.hosts if plan.used_images and plan.images_of(host.name)}
+    containers = len(with_image) - len(plan.booted_nodes)
+    for_containers_mb = _PER_CONTAINER_MB * max(containers - _SHARED_CONTAINERS, 0)
+    return max(for_clusters_mb, _PER_BOOTED_NODE_MB * len(plan.booted_nodes)) + for_containers_mb
 
 
 def required_mb(daemons: int, *, uses_multicast: bool = False) -> int:

@@ -85,13 +85,13 @@ def mount_for_container(*, is_booted: bool) -> None:
         kernel.mount("tmpfs", "/run/lock", "tmpfs", _LOCKED_FLAGS, "mode=1777")
 
 
-def make_read_only(path: Path) -> None:
+def make_read_only(path: Path | str) -> None:
     """Protect a file or folder from changes in this mount namespace. The mounts below it stay writable."""
     kernel.mount(str(path), str(path), None, kernel.MS_BIND | kernel.MS_REC)
     _remount_read_only(path)
 
 
-def _remount_read_only(path: Path) -> None:
+def _remount_read_only(path: Path | str) -> None:
     flags = kernel.MS_BIND | kernel.MS_REMOUNT | kernel.MS_RDONLY | os.statvfs(path).f_flag & _LOCKED_FLAGS
     kernel.mount(None, str(path), None, flags)
 
@@ -112,9 +112,10 @@ def _protect_global_settings() -> None:
     """Make all kernel settings read-only, except those of the node's network namespace and processes."""
     for folder in _NODE_SETTINGS:
         kernel.mount(folder, folder, None, kernel.MS_BIND)
-    _remount_read_only(Path("/sys"))
-    for entry in (*Path("/proc").iterdir(), *filter(Path.exists, _GLOBAL_NETWORK_SETTINGS)):
-        if not entry.name.isdigit():
-            mode = entry.lstat().st_mode
-            if stat.S_ISDIR(mode) or (stat.S_ISREG(mode) and mode & stat.S_IWUSR):
-                make_read_only(entry)
+    _remount_read_only("/sys")
+    for entry in os.scandir("/proc"):
+        is_global = not entry.name.isdigit() and not entry.is_symlink()
+        if is_global and (entry.is_dir() or entry.stat().st_mode & stat.S_IWUSR):
+            make_read_only(entry.path)
+    for file in filter(Path.exists, _GLOBAL_NETWORK_SETTINGS):
+        make_read_only(file)
