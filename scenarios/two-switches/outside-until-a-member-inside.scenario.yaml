@@ -24,7 +24,7 @@ traffic:
 timeline:
   - {at: 14s, name: joined, join: {node: inside, stream: feed}}
 expect:
-  - {deliver: feed, to: outside, from: joined + 1s, result: all}
+  - {deliver: feed, to: outside, from: joined + 1s, until: 30s, result: all}
 variants:
   drops-unregistered:
     role: fault
@@ -34,11 +34,11 @@ variants:
   floods-unregistered:
     role: fix
     about: >-
-      Both switches flood unregistered groups, so the external receiver gets the stream from the start, and also after
-      its membership has expired.
-    network: {switches: {sw1: {unregistered: flood}, sw2: {unregistered: flood}}}
+      Switch sw1 floods unregistered groups, so the external receiver gets the stream from the start. Without a querier,
+      its membership on sw2 still expires after 260 s.
+    network: {switches: {sw1: {unregistered: flood}}}
     expect:
-      - {deliver: feed, to: outside, result: all}
+      - {deliver: feed, to: outside, until: 30s, result: all}
   switch-queries:
     role: fix
     about: Switch sw1 acts as the querier, so the external receiver's reports reach it and register the group.

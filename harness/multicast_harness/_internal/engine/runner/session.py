@@ -64,15 +64,20 @@ def order_backends(backend: str, compare: str) -> tuple[str, str, bool]:
 def preload(request: RunRequest) -> None:
     """Import the modules that a run needs, so that forked processes inherit them."""
     backends.preload(request.backend)
-    import_module("multicast_harness._internal.analysis.explanation.trace")
-    plan_file.classes()
+    modules = ["analysis.explanation.trace", "analysis.verdicts.assumptions", "analysis.verdicts.causes"]
+    if any(tool.program == "corosync" for tool in request.plan.tools):
+        modules += ["analysis.verdicts.outages", "analysis.verdicts.races.cluster_races"]
     if request.compare:
         backends.preload(request.compare)
-        import_module("multicast_harness._internal.engine.runner.reseeding")
+        modules.append("engine.runner.reseeding")
     if request.compare or request.variant is not None:
         backends.preload(MODEL)
+        modules.append("engine.model.limits")
         if request.plan.tools:
-            import_module("multicast_harness._internal.engine.model.probes")
+            modules.append("engine.model.probes")
+    for module in modules:
+        import_module(f"multicast_harness._internal.{module}")
+    plan_file.classes()
 
 
 def run_plan(request: RunRequest, listen: Listener = ignore, key: str = "") -> Outcome:
