@@ -88,13 +88,13 @@ def compare(folder: Path) -> list[Compared]:
         raise NotComparedError(f"model: {outcome.error}")
     compared = []
     for verdict, (status, observed) in zip(outcome.verdicts, stored["verdicts"], strict=True):
-        codes = _assumption_codes(outcome, verdict)
+        codes = assumption_codes(outcome, verdict)
         result = classify(verdict.status, Status(status), has_assumptions=bool(codes))
         compared.append(Compared(result=result, verdict=verdict, codes=codes, observed=observed))
     return compared
 
 
-def _assumption_codes(outcome: Outcome, verdict: Verdict) -> tuple[str, ...]:
+def assumption_codes(outcome: Outcome, verdict: Verdict) -> tuple[str, ...]:
     """Return the codes that would withhold a strict pass if this were the scenario's only expectation.
 
     Vendor defaults and fencing timers are left out. The reference shares them, so they explain no difference.

@@ -1,0 +1,1 @@
+"""The edits and the comparison of ``agreement.harmless_edits``."""
