@@ -15,7 +15,7 @@ from benchmarks.accuracy.diagnosis_cases.lab import SwitchedNetwork, shell
 from benchmarks.accuracy.diagnosis_cases.recording import MCAST, STATUS_COMMANDS, evaluate_status
 from benchmarks.accuracy.diagnosis_cases.sites import Host, Site
 from benchmarks.accuracy.systemd_nodes.node import Node
-from benchmarks.accuracy.systemd_nodes.sandbox import NODE_ROOT, locate_node, wait_until
+from benchmarks.accuracy.systemd_nodes.sandbox import locate_image, locate_node, wait_until
 from benchmarks.agreement.runbook_lab import corosync_conf
 
 _FIRMWARE_S = 8
@@ -42,7 +42,7 @@ class Cluster(SwitchedNetwork):
         folder.mkdir()
         shell(f"ip address add {network.prefix}.252/24 dev {self.site.switches[0].bridge(network.vlan)}")
         shell(shlex.join(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(folder / "key")]))
-        host_key = (NODE_ROOT / "root/etc/ssh/ssh_host_ed25519_key.pub").read_text()
+        host_key = (locate_image() / "etc/ssh/ssh_host_ed25519_key.pub").read_text()
         (folder / "known_hosts").write_text(f"* {host_key}")
         lines = [f"IdentityFile {folder}/key", "IdentityAgent none", "ConnectTimeout 60"]
         lines.append(f"UserKnownHostsFile {folder}/known_hosts")

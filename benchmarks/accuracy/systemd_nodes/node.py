@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from benchmarks.accuracy.diagnosis_cases.lab import PRIORITY, LabError, shell
-from benchmarks.accuracy.systemd_nodes.sandbox import NODE_ROOT, locate_node, remove_cgroup, wait_until
+from benchmarks.accuracy.systemd_nodes.sandbox import locate_image, locate_node, remove_cgroup, wait_until
 
 _INIT = Path(__file__).with_name("init.sh")
 _KERNEL_START_S = 3
@@ -47,10 +47,6 @@ _SETTINGS = {
     "system.conf.d": "[Manager]\nRuntimeWatchdogSec=off\nRebootWatchdogSec=off\nKExecWatchdogSec=off\n",
     # Corosync must not wait for the CPU, but a busy real-time process would stall the host.
     "system/corosync.service.d": f"[Service]\nNice={PRIORITY}\nRestrictRealtime=yes\n",
-    # Debian's ifupdown2 does not make other services wait for the addresses.
-    "system/networking.service.d": (
-        "[Unit]\nWants=network.target\nAfter=local-fs.target\nBefore=network.target network-online.target\n"
-    ),
 }
 
 
@@ -65,9 +61,10 @@ class Node:
         self._process: subprocess.Popen[str] | None = None
         for part in ("root", "upper", "work"):
             (folder / part).mkdir(parents=True)
-        layers = f"lowerdir={NODE_ROOT}/root,upperdir={folder}/upper,workdir={folder}/work,nodev"
+        layers = f"lowerdir={locate_image()},upperdir={folder}/upper,workdir={folder}/work,nodev"
         shell(shlex.join(["mount", "-t", "overlay", "-o", layers, "overlay", str(self._root)]))
         self.write("/etc/hostname", f"{name}\n")
+        self.write("/etc/resolv.conf", "")
         self.write("/etc/machine-id", f"{uuid.uuid4().hex}\n")
         for settings_folder, text in _SETTINGS.items():
             self.write(f"/etc/systemd/{settings_folder}/lab.conf", text)

@@ -12,12 +12,16 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from multicast_harness._internal.engine.images import cache
+
 from benchmarks.accuracy.diagnosis_cases.lab import LabError
-from benchmarks.agreement.runbook_lab.machine import CACHE
 from support import REPOSITORY
 
-NODE_ROOT = CACHE / "node-root"
-"""The folder in which ``.ci/node-root`` installs the nodes' system, as ``root``."""
+NODE_IMAGE = (
+    "debian:bookworm+installed,systemd-sysv,libpam-systemd,dbus,tzdata,procps,python3,openssh-server,"
+    "iproute2,ifupdown2,iptables,nftables,corosync,corosync-qdevice,corosync-qnetd"
+)
+"""The image of the nodes, which ``.ci/node-root`` prepares."""
 _TIMEOUT_S, _WAIT_S, _POLL_S = 1200, 240, 0.5
 _INTERRUPTIONS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 # The nodes' files are in memory, and only the lab can see them.
@@ -37,7 +41,7 @@ def find_missing_prerequisite() -> str:
     """Return the reason why this host cannot boot nodes, or an empty string if it can."""
     if os.geteuid():
         return "nodes with systemd need root; fix: run as root"
-    if not NODE_ROOT.exists():
+    if cache.find(NODE_IMAGE, fingerprint="") is None:
         return "the system of the nodes has not been installed; fix: run .ci/node-root"
     if _find_own_cgroup() is None:
         return "nodes with systemd need cgroup v2; fix: mount a cgroup2 file system"
@@ -45,6 +49,13 @@ def find_missing_prerequisite() -> str:
         if shutil.which(program) is None:
             return f"{program} is not in PATH; fix: .ci/install {package}"
     return ""
+
+
+def locate_image() -> Path:
+    """Return the root file system of the nodes. The prerequisites must have been checked."""
+    image = cache.find(NODE_IMAGE, fingerprint="")
+    assert image is not None
+    return image.root
 
 
 def run_lab(module: str, *arguments: str) -> None:
