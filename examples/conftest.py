@@ -16,7 +16,7 @@ PACKAGES = {
     "/usr/lib/frr/pimd": "frr",
 }
 """The Debian package of each program whose name differs from that of its package."""
-collect_ignore = ["images"]  # these examples download packages, so they run only on request
+collect_ignore = ["boot", "images"]  # these examples download packages, so they run only on request
 
 
 def pytest_configure(config):
