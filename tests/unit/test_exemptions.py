@@ -1,8 +1,9 @@
-"""A conditional row of the table of exemptions applies only while its condition holds."""
+"""An exemption or an acceptance applies to an assumption only while its condition holds."""
 
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode as Code
 from multicast_harness._internal.verdict import Claim, Context, decide
+from multicast_harness._internal.verdict.acceptance import Acceptance, unaccepted, used_entries
 
 AUDIT, DIAGNOSIS, CHANGE = Context(Claim.AUDIT), Context(Claim.DIAGNOSIS), Context(Claim.CHANGE)
 UNICAST_AUDIT = Context(Claim.AUDIT, uses_multicast=False)
@@ -49,3 +50,21 @@ def test_exempt_assumption_does_not_hide_a_later_doubt(failures):
     decision = decide(failures, [assumed(Code.BOND_HASH), "inconclusive"], AUDIT)
     assert decision.doubts == ("inconclusive",)
     assert (decision.is_passed, decision.is_failed) == (False, bool(failures))
+
+
+@pytest.mark.parametrize(
+    ("code", "changes"),
+    [
+        (Code.SUBNET, {}),
+        (Code.MTU, {"node": "n2"}),
+        (Code.MTU, {"subject": "eth1"}),
+        (Code.MTU, {"text": "b"}),
+    ],
+)
+def test_narrowest_acceptance_does_not_accept_a_similar_assumption(code, changes):
+    parameters = {"node": "n1", "subject": "eth0", "text": "a"}
+    reviewed, similar = assumed(Code.MTU, **parameters), assumed(code, **parameters | changes)
+    entry = Acceptance.narrowest(reviewed, "reviewed")
+    assert unaccepted([reviewed, similar], [entry]) == (similar,)
+    assert used_entries([reviewed, similar], [entry]) == (entry,)
+    assert used_entries([similar], [entry]) == ()

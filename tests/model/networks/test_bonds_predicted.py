@@ -150,3 +150,18 @@ def test_updelay_keeps_tlb_unicast_off_blocking_port(history, updelay, expected)
         "{sw1: {profile: class-d}, sw2: {profile: class-d, ports: {g1: {portfast: off}}}}",
     )
     assert statuses(history(text)) == [expected, "passed"]
+
+
+def test_faulty_member_of_a_second_balancing_bond_is_inconclusive(history):
+    text = """
+        scenario: Two balancing bonds
+        source: a test
+        network:
+          switches: {sw1: {profile: class-d}, sw2: {profile: class-d}}
+          links: [[sw1, sw2]]
+          nodes: {n: {count: 2, bond: {mode: balance-alb, on: [sw1, sw2]}}}
+        traffic: {data: {group: 239.1.1.1, rate: 1/s}}
+        timeline: [{at: 5s, silence: {between: ["n2:eno2", sw2]}}]
+        expect: [{deliver: data, until: 4s, result: all}, {deliver: data, until: 9s, result: all}]
+    """
+    assert statuses(history(text)) == ["passed", "inconclusive"]

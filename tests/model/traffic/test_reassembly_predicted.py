@@ -100,3 +100,35 @@ def test_random_loss_in_front_of_a_non_member_is_an_assumption(tmp_path):
     (verdict,) = judge(plan, predict(plan).records)
     assert verdict.status is Status.PASSED
     assert [item.code for item in verdict.assumptions] == [AssumptionCode.RANDOM_OUTCOME]
+
+
+@pytest.mark.parametrize(
+    ("node", "step", "is_at_risk"),
+    [
+        ("", "", False),
+        ("firewall: {iptables: [-A INPUT -p tcp -j DROP]}", "", True),
+        ("port_mtu: 1400", "", True),
+        ("mtu: 9000", "", True),
+        ("", "{at: 20s, partition: n3}", True),
+    ],
+)
+def test_filter_or_mtu_mismatch_can_leave_incomplete_datagrams(tmp_path, node, step, is_at_risk):
+    text = f"""
+        scenario: Large datagrams
+        source: a test
+        duration: 40s
+        network:
+          switches: {{sw1: {{profile: class-d}}}}
+          nodes: {{n1: {{on: sw1}}, n2: {{on: sw1}}, n3: {{on: sw1, {node}}}}}
+        traffic: {{tool: {{discovery: all, group: 239.1.1.1, port: 4600, interval: 1s, size: 60000}}}}
+        timeline: [{{at: 10s, link_down: n1}}, {step}]
+        expect: [{FOUND}]
+    """
+    (verdict,) = predict(plan_of(tmp_path, text)).outcome.verdicts
+    assert any(item.code is AssumptionCode.REASSEMBLY_MEMORY for item in verdict.assumptions) is is_at_risk
+
+
+def test_memory_of_a_named_receiver_is_an_assumption(tmp_path):
+    plan = plan_of(tmp_path, scenario_text(rate=8).replace("result: all", "to: b, result: all"))
+    (verdict,) = predict(plan).outcome.verdicts
+    assert [item.code for item in verdict.assumptions] == [AssumptionCode.REASSEMBLY_MEMORY]
