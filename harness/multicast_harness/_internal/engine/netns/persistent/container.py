@@ -9,6 +9,7 @@ the sandbox, which the caller must have entered.
 from __future__ import annotations
 
 import ctypes
+import errno
 import os
 import signal
 import socket
@@ -37,12 +38,13 @@ class Container:
         """Start the placeholder, with ``console`` as its output. Only a booted node has a ``cgroup``."""
         self._process = process
         self._is_booted = cgroup is not None
+        self._kinds = ("pid", "mnt", "cgroup") if self._is_booted else ("pid", "mnt")
         self.has_command = False
         self.has_old_image = False
         """Whether another image has been installed since process 1 started."""
         with _children_in(None):
             self.pid, self._channel = spawning.fork(partial(self._run_placeholder, console, cgroup))
-        self.namespaces = _receive_namespaces(self._channel)
+        self.namespaces = _receive_namespaces(self._channel, self._kinds)
         """The descriptors that a program must join in addition to those of the sandbox."""
         self.pidfd = kernel.pidfd_open(self.pid)
         if cgroup is not None:
@@ -68,7 +70,7 @@ class Container:
         """Make process 1 execute a command, and return its process ID."""
         self._hand_over(streams)
         channel.send(self._channel, (argv, environment), streams)
-        spawning.wait_for_execution(self._channel)
+        channel.receive_result(self._channel)
         self.has_command = True
         return self.pid
 
@@ -90,7 +92,7 @@ class Container:
                 return spawning.spawn(argv, environment, streams)
             program, errors = spawning.fork(become_program)
         with errors:
-            spawning.wait_for_execution(errors)
+            channel.receive_result(errors)
         return program
 
     def change_image(self, process: ImageProcess) -> None:
@@ -98,7 +100,7 @@ class Container:
         with _children_in(self.namespaces["pid"]):
             _, helper = spawning.fork(self._send_new_mounts)
         with helper:
-            mounts = _receive_namespaces(helper)
+            mounts = _receive_namespaces(helper, ["mnt"])
         os.close(self.namespaces["mnt"])
         self.namespaces |= mounts
         self._process = process
@@ -113,19 +115,17 @@ class Container:
 
     def _send_new_mounts(self, parent: socket.socket) -> None:
         kernel_folders.mount_for_container(is_booted=False)
-        channel.send(parent, ["mnt"], [spawning.open_namespace("mnt")])
+        channel.send_success(parent, [spawning.open_namespace("mnt")])
 
     def _run_placeholder(self, console: int, cgroup: int | None, parent: socket.socket) -> None:
         os.setsid()
         signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel then collects the orphans
-        kinds = ["pid", "mnt"]
         if cgroup is not None:
             os.write(os.open("cgroup.procs", os.O_WRONLY, dir_fd=cgroup), b"0")
             kernel.unshare(kernel.CLONE_NEWCGROUP)
-            kinds.append("cgroup")
         spawning.close_all_but(parent.fileno(), console)
         kernel_folders.mount_for_container(is_booted=self._is_booted)
-        namespaces = [spawning.open_namespace(kind) for kind in kinds]
+        namespaces = [spawning.open_namespace(kind) for kind in self._kinds]
         _rename_process()
         own_streams = (os.open(os.devnull, os.O_RDONLY), console, console)
         spawning.redirect(own_streams)
@@ -136,7 +136,7 @@ class Container:
             os.chdir(self._process.directory)
             self._process.become_user()
             kernel.set_dumpable()  # the programs of the same user may open /proc/1/fd
-        channel.send(parent, kinds, namespaces)
+        channel.send_success(parent, namespaces)
         while True:
             command, streams = channel.receive(parent)
             while command is None:  # the container has been replaced, but its programs keep running
@@ -148,7 +148,7 @@ class Container:
                 spawning.redirect(own_streams)
                 for stream in streams:
                     os.close(stream)
-                channel.send(parent, error)
+                channel.send_failure(parent, error)
 
 
 @contextmanager
@@ -165,10 +165,10 @@ def _children_in(namespace: int | None) -> Iterator[None]:
             kernel.setns(own.fileno(), kernel.CLONE_NEWPID)
 
 
-def _receive_namespaces(child: socket.socket) -> dict[str, int]:
-    kinds, descriptors = channel.receive(child)
+def _receive_namespaces(child: socket.socket, kinds: Sequence[str]) -> dict[str, int]:
+    descriptors = channel.receive_result(child)
     if not descriptors:
-        raise kinds or ChildProcessError(0, "the process that prepares the container has exited")
+        raise OSError(errno.ECHILD, "the process that prepares the container has exited")
     return dict(zip(kinds, descriptors, strict=True))
 
 

@@ -139,11 +139,6 @@ InitRequest = (
 )
 
 
-def describe(error: OSError) -> str:
-    """Format an operating system error with the file that it concerns."""
-    return f"{error.filename}: {error.strerror}" if error.filename else str(error.strerror)
-
-
 def run(
     control: socket.socket,
     exits: socket.socket,
@@ -178,7 +173,7 @@ def run(
         finally:
             init.remove_cgroups()
     except OSError as error:
-        channel.send(control, describe(error))
+        channel.send(control, channel.describe(error))
     finally:
         os._exit(0)
 
@@ -272,10 +267,8 @@ class _Init:
     def _answer(self, request: InitRequest, descriptors: list[int]) -> None:
         try:
             channel.send(self._control, *self._handle(request, descriptors))
-        except OSError as error:
-            channel.send(self._control, describe(error))
-        except ValueError as error:  # such as a null byte in an argument
-            channel.send(self._control, str(error))
+        except (OSError, ValueError) as error:
+            channel.send(self._control, channel.describe(error))
         finally:
             for descriptor in descriptors:
                 os.close(descriptor)

@@ -303,7 +303,7 @@ class _InitProcess:
                 if not os.fork():
                     init.run(control, exits, hosts, settings, read_only)
             except OSError as error:
-                channel.send(control, init.describe(error))
+                channel.send(control, channel.describe(error))
             finally:
                 os._exit(0)
         control.close()

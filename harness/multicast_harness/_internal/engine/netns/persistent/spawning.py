@@ -44,7 +44,7 @@ def fork(function: Callable[[socket.socket], None]) -> tuple[int, socket.socket]
             signal.set_wakeup_fd(-1)
             function(theirs)
         except (OSError, ValueError) as error:
-            channel.send(theirs, error)
+            channel.send_failure(theirs, error)
         finally:
             os._exit(1)
 
@@ -58,13 +58,6 @@ def execute(argv: Sequence[str], environment: Mapping[str, str], streams: Sequen
         os.execvpe(argv[0], tuple(argv), environment)  # noqa: S606  the user's own command
     except OSError as error:
         raise OSError(error.errno, error.strerror, argv[0]) from None  # not the last folder of PATH
-
-
-def wait_for_execution(child: socket.socket) -> None:
-    """Wait until a child of ``fork`` has executed its program, or raise the child's error."""
-    error, _ = channel.receive(child)
-    if error is not None:
-        raise error
 
 
 def redirect(streams: Sequence[int]) -> None:
