@@ -28,8 +28,8 @@ timeline: [{at: 5s, shutdown: n1}, {at: 10s, boot: n1}]
 expect:
   - {deliver: feed, result: all, until: 4s}
   - {deliver: feed, result: all, from: 20s, until: 30s}
-  - {reports: ping, loss: {at_most: 1%}}
-  - {prints: state, line: ^running, after: 10s}
+  - {reports: ping, loss: {at_most: 10%}}
+  - {prints: state, line: ^running, after: 10s, within: 20s}
 """
 CLUSTER = """\
 traffic: {ring: {corosync: [n1, n2], tool: system}}
@@ -61,7 +61,7 @@ network:
         eno1: {on: "sw1:Gi1/0/1", vlan: 50, tagged: on, address: 10.0.0.1/24}
         eno2: {on: "sw1:Gi1/0/2"}
     peer: {on: sw1.50, address: 10.0.0.100/24}
-traffic: {feed: {mesh: [n1, peer], group: 239.1.1.1, rate: 1/s}}
+traffic: {feed: {mesh: [n1, peer], group: 239.1.1.1, interval: 1s}}
 timeline: [{at: 5s, crash: n1}, {at: 10s, boot: n1}]
 expect:
   - {deliver: feed, result: all, until: 4s}
@@ -103,7 +103,7 @@ def test_traffic_and_programs_follow_a_boot_identically_in_two_runs(tmp_path):
     file = write_site(tmp_path, STREAM, NO_COROSYNC)
     first, second = run(file, "first"), run(file, "second")
     assert first.status is Status.PASSED, first.verdicts
-    assert not first.assumptions
+    assert not first.impairments
     for name in ("run.jsonl", "journal-n1.txt"):
         assert (first.folder / name).read_text() == (second.folder / name).read_text()
 

@@ -361,8 +361,8 @@ def _real_time(variant: LoadedVariant, plan: Plan) -> Iterator[PlanWarning]:
         return
     minutes = plan.duration_s / 60
     takes = f"{minutes:.0f} minute{'s' * (round(minutes) != 1)}"
-    if plan.programs or plan.connections:
-        subject = "programs" if plan.programs else "connections"
+    if plan.programs or plan.booted_nodes or plan.connections:
+        subject = "programs" if plan.programs or plan.booted_nodes else "connections"
         message = (
             f"{subject} cannot run at a higher speed, so a real-time lab takes {takes}; "
             'use "mcast run --backend virtual" to skip idle time, and "speed: 1" to silence this warning'

@@ -65,9 +65,9 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
             traced = _explicable_loss(history, cluster, losses, expectation.at_s)
     cause = ""
     if expectation.whole is not False and (traced is None or _trace(history, traced).passes):
-        cause = _link_failure(history, cluster, expectation) or describe_power_steps(
-            history, cluster, expectation
-        )
+        cause = _describe_stopped_units(history, cluster, expectation.at_s)
+        cause = cause or _link_failure(history, cluster, expectation)
+        cause = cause or describe_power_steps(history, cluster, expectation)
         traced = None if cause else traced
     if votes := _quorum_cause(history, expectation, cluster):
         if _is_whole(_rings(history, cluster, expectation.at_s)):  # any earlier loss is over
@@ -302,6 +302,14 @@ def _quorum_cause(history: History, expectation: ExpectCluster, cluster: PlanCor
 
     current = history.clusters.as_configured(cluster, at_s)
     return explain_quorum(history, current, wrong[0], at_s) if wrong else ""
+
+
+def _describe_stopped_units(history: History, cluster: PlanCorosync, at_s: float) -> str:
+    """Name the booted nodes that have power but no ring. Return an empty string if there are none."""
+    log = history.clusters
+    booted = (node for node in cluster.hosts if history.plan.host(node).init and log.is_on(node, at_s))
+    stopped = ", ".join(node for node in booted if not log.members(cluster.number, node, at_s))
+    return stopped and f"Corosync has stopped or has not formed a ring on {stopped}; see the journal."
 
 
 def _describe_exit(history: History, end: ToolEnded) -> str:

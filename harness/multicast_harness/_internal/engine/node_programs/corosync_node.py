@@ -62,7 +62,7 @@ _CONFIG_FOLDER = Path("/etc/corosync")
 _PR_CAPBSET_DROP = 24
 _CAP_SYS_NICE, _CAP_SYS_RESOURCE = 23, 24
 _NICE = -20
-_PR_SET_TIMERSLACK, TIMER_SLACK_NS = 29, 2_000_000
+_PR_SET_TIMERSLACK, _TIMER_SLACK_NS = 29, 2_000_000
 KEEP_HEAP = {"MALLOC_TRIM_THRESHOLD_": str(64 << 20), "MALLOC_MMAP_THRESHOLD_": str(8 << 20)}
 """The settings with which a daemon keeps the memory that it frees (mallopt(3)).
 
@@ -548,7 +548,7 @@ def _timer_slack() -> Iterator[None]:
     is_virtual = isolation.is_virtual_time()
     if is_virtual:
         os.sched_setscheduler(0, os.SCHED_BATCH, os.sched_param(0))
-        isolation.call_libc("prctl", _PR_SET_TIMERSLACK, ctypes.c_ulong(TIMER_SLACK_NS))
+        isolation.call_libc("prctl", _PR_SET_TIMERSLACK, ctypes.c_ulong(_TIMER_SLACK_NS))
     yield
     if is_virtual:
         os.sched_setscheduler(0, policy, priority)

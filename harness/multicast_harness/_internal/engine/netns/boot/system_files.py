@@ -8,7 +8,7 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from multicast_harness._internal.engine.node_programs.corosync_node import KEEP_HEAP, TIMER_SLACK_NS
+from multicast_harness._internal.engine.node_programs.corosync_node import KEEP_HEAP
 from multicast_harness._internal.engine.node_programs.isolation import is_virtual_time
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.booting import JOURNAL_DELAY_S
@@ -49,12 +49,13 @@ _DROP_INS = {
     "system/final.target": f"[Unit]\nWants={LAST_UNIT}\n",
 }
 _FAST_COROSYNC = f"""[Service]
-CPUSchedulingPolicy=batch
-TimerSlackNSec={TIMER_SLACK_NS}
 LimitMEMLOCK=0
 Environment={" ".join(map("=".join, KEEP_HEAP.items()))}
 """
-"""The settings with which ``corosync_node`` reduces the daemon's CPU time and memory in virtual time."""
+"""The settings that reduce the CPU time and the memory of corosync in virtual time.
+
+It must keep the FIFO policy, because its syslog thread holds a spin lock and must not be preempted.
+"""
 
 
 def system_files(plan: Plan, node: str, directory: Path) -> tuple[NodeFile, ...]:

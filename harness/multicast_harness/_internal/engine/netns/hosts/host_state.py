@@ -11,7 +11,7 @@ from functools import partial
 from multicast_harness._internal.engine.common.guest import is_guest_kernel
 from multicast_harness._internal.errors import HostError, RuleRejectedError
 from multicast_harness._internal.plan.types.devices import HostCommand
-from multicast_harness._internal.plan.types.model import Plan, PlanHost
+from multicast_harness._internal.plan.types.model import End, Plan, PlanHost
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.ovs_commands import VSCTL
 from ..links.fabric import Fabric
@@ -98,6 +98,10 @@ class HostStates:
         self._history = {
             host.name: list(host.commands) for host in plan.hosts if host.has_linux_state and not host.node
         }
+        self.booted_adapters = {
+            End(device=host.switch, port=host.port): host for host in plan.hosts if host.init
+        }
+        """The adapter behind each port whose node brings it up itself, at some time during its boot."""
         self._vswitches: dict[str, HostVswitch] = {}
 
     @property

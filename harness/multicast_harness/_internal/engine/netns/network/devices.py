@@ -513,7 +513,7 @@ class Devices:
 
     def _will_forward(self, port: End) -> bool:
         """Return False if a port that has come up waits for a spanning tree or for a host's commands."""
-        adapter = self._live_ports.adapter_at(port)
+        adapter = self._live_ports.adapter_at(port) or self._state.booted_adapters.get(port)
         return not self._trees.controls(port.device) and (adapter is None or self._state.is_up(adapter))
 
     def impair(self, ends: Iterable[ImpairedEnd]) -> None:
