@@ -8,6 +8,9 @@ reach the sockets and the interfaces of two hosts. Differences may last for the 
 also predicts the case without "forwarding", where a pass must have an assumption if and only if FRR loses
 the stream.
 
+After the router's link has flapped, FRR 8.4 forwards a source again before any report, and continues after
+the leave. The harness does not imitate this, so no membership ends in a case with a flap.
+
 The exit code is 1 if a case disagrees. FOLDER keeps the scenarios and run folders.
 """
 
@@ -59,14 +62,18 @@ def generate(seed: int) -> Section:
     faults = [{"firewall": {"iptables": [rule]}} for rule in (DROP_QUERIES, DROP_REPORTS)]
     join = {"join": {"node": "radio", "stream": "channel"}}
     leave = {"leave": {"node": "radio", "stream": "channel"}}
-    steps = rng.choice(((), (join, leave), ({"link_down": "r1.eth1"}, {"link_up": "r1.eth1"})))
+    flap = ({"link_down": "r1.eth1"}, {"link_up": "r1.eth1"})
+    steps = rng.choice(((), (join, leave), flap))
     # The hosts join after FRR has started.
     timeline = [{"at": "20s", "join": {"node": "tv", "stream": "channel"}}]
     timeline += [{"at": f"{60 + 40 * index}s", **step} for index, step in enumerate(steps)]
-    timeline.append({"at": "330s", "leave": {"node": "tv", "stream": "channel"}})
+    if steps == flap:
+        faults = [{"firewall": {"iptables": [DROP_REPORTS]}}]
+    else:
+        timeline.append({"at": "330s", "leave": {"node": "tv", "stream": "channel"}})
     program = {"on": "r1", "files": {"/run/pimd.conf": "pimd.conf"}, "run": ["sh", "-c", START]}
     return routed_scenario(
-        receiver=rng.choice(({}, {}, {"igmp_version": 2}, *faults)),
+        receiver=rng.choice(({"igmp_version": 2}, *faults)) if rng.random() < 0.4 else {},
         switch={"profile": rng.choice(("class-d", "class-d", "class-b"))},
         stream={
             "group": rng.choice((GROUP, SSM_GROUP)),

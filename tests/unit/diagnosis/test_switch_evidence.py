@@ -241,6 +241,14 @@ def test_blocking_needs_a_port_without_portfast_and_a_matching_recovery(portfast
     assert (probable(case) == ["port-blocks-after-link-up"]) is blocks
 
 
+@pytest.mark.parametrize("outage_s", [35, 65])
+def test_blocking_can_last_for_the_forward_delay_of_any_possible_root(outage_s):
+    core = "version 15.2\nhostname core\nvlan 40\nspanning-tree vlan 40 forward-time 30\n"
+    core += "interface GigabitEthernet1/0/1\n switchport mode trunk\n"
+    case = index(journal([2], outage_s=outage_s, carrier_s=1), core, switch=configuration(portfast=False))
+    assert probable(case) == ["port-blocks-after-link-up"]
+
+
 @pytest.mark.parametrize(
     ("outputs", "expected"),
     [
