@@ -130,8 +130,10 @@ def test_moving_debian_suite_is_an_assumption(suite, is_assumed):
         ({"volumes": ("/data",)}, "on: n2", "", True),
         ({"volumes": ("/data",)}, "on: n2, private: /data", "", False),
         ({"command": ("/sbin/init",)}, "on: n1", "", True),
-        ({}, "on: n1", "{at: 2s, shutdown: n1}, ", True),
-        ({"command": ("/tini", "/app")}, "on: n1", "{at: 2s, shutdown: n1}, ", False),
+        ({}, "on: n1", "{at: 2s, shutdown: n1}, ", False),
+        ({"has_health_check": True}, "on: n1, args: [-v]", "", True),
+        ({"has_health_check": True, "entry_point": ("/app",)}, "on: n1, run: [/app, -v]", "", True),
+        ({"has_health_check": True, "entry_point": ("/app",)}, "on: n1, run: [/client]", "", False),
     ],
 )
 def test_difference_from_a_container_is_an_assumption_where_it_matters(settings, program, step, is_assumed):
