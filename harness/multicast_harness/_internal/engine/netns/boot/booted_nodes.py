@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from functools import partial
 
 from multicast_harness._internal.analysis.observations.boots import BootErrorKind, BootFinished
@@ -28,6 +29,7 @@ from .systemd_journal import JournalEntry, LoggedError, SystemEvent
 
 _FIRMWARE_S = 1.0
 """The time for which a node that reboots itself is off."""
+_BOOT_BEAT_S = 0.02
 _NETWORK_LIMIT_S = 10.0
 """The time allowed for addresses and carriers after the first boot. Their absence is not an error."""
 
@@ -58,11 +60,15 @@ class BootedNodes:
         self._emit = emit
         self._systems: dict[str, BootedSystem] = {}
         self._initial_settings: dict[str, set[Setting]] = {}
+        self._heartbeat: Callable[[], None] | None = None
         self._boots: Counter[str] = Counter()
         self._clusters: dict[str, list[CorosyncJournal]] = {}
 
     def start(self, options: Options) -> None:
         """Boot all nodes with their files, and wait for their units and links. Raises HarnessError."""
+        if options.programs is not None:
+            self._heartbeat = options.programs.heartbeat
+            self._beat()
         for node in self._plan.booted_nodes:
             self._declare(node, options)
             self._boot(node)
@@ -101,6 +107,13 @@ class BootedNodes:
         """Stop observing the nodes. Closing the sandboxes ends their processes."""
         for system in tuple(self._systems.values()):
             self._forget(system)
+
+    def _beat(self) -> None:
+        """Show that virtual time advances. Boots compute for long within one second, so beat more often."""
+        if self._heartbeat is not None:
+            self._heartbeat()
+            is_busy = self._power.booting or not self._boots
+            self._loop.call_at(self._loop.now() + (_BOOT_BEAT_S if is_busy else 1.0), self._beat)
 
     def _check_logs(self, system: BootedSystem) -> None:
         system.read_journal()

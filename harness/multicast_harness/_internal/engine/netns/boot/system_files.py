@@ -48,13 +48,15 @@ _DROP_INS = {
     "ExecStart=udevadm trigger --action=add --subsystem-match=net\n",
     "system/final.target": f"[Unit]\nWants={LAST_UNIT}\n",
 }
-_FAST_COROSYNC = f"""[Service]
+_VIRTUAL_COROSYNC = f"""[Service]
+SystemCallFilter=~sched_setscheduler:0
 LimitMEMLOCK=0
 Environment={" ".join(map("=".join, KEEP_HEAP.items()))}
 """
-"""The settings that reduce the CPU time and the memory of corosync in virtual time.
+"""The settings of corosync in virtual time.
 
-It must keep the FIFO policy, because its syslog thread holds a spin lock and must not be preempted.
+All its threads must keep the same FIFO priority. The logging thread writes while it holds a spin lock, on
+which a thread that preempts it would spin for ever. The other settings save memory and page faults.
 """
 
 
@@ -94,7 +96,7 @@ def _lab_files() -> Iterator[NodeFile]:
     for name, text in _DROP_INS.items():
         yield _text_file(f"/etc/systemd/{name}.d/zz-mcast.conf", text)
     if is_virtual_time():
-        yield _text_file("/etc/systemd/system/corosync.service.d/00-mcast.conf", _FAST_COROSYNC)
+        yield _text_file("/etc/systemd/system/corosync.service.d/00-mcast.conf", _VIRTUAL_COROSYNC)
     # Until journald runs, the messages about a job lack the fields that identify it.
     yield _text_file("/etc/systemd/system/service.d/mcast.conf", "[Unit]\nAfter=systemd-journald.service\n")
     yield _text_file("/etc/systemd/system/systemd-journald.service.d/mcast.conf", "[Unit]\n")
