@@ -14,7 +14,8 @@ from support.scenarios.overloaded_port import overloaded_port
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.usefixtures("kernel")]
 
-SEEDS = (0, 1, 8, 10)
+SEEDS = (0, 1, 6, 10)
+"""In case 6, the order of the hosts' reports decides whether a lab passes."""
 
 
 def test_harmless_edits_reverse_no_strict_pass(tmp_path):

@@ -1,5 +1,7 @@
 """Strict mode repeats a prediction, and doubts the passes that another possible run reverses."""
 
+from dataclasses import replace
+
 import pytest
 from multicast_harness._internal.api.fixing import find_fix
 from multicast_harness._internal.assumptions import AssumptionCode
@@ -66,6 +68,14 @@ def test_pass_has_an_assumption_only_if_a_repetition_fails(tmp_path, body, cause
     (plan,) = build_all(write(tmp_path, body))
     outcome = with_repetitions(predict(plan).outcome)
     assert outcome.exit_code is ExitCode.PASSED
+    assert [item.parameter("cause") for item in outcome.assumptions] == causes
+
+
+@pytest.mark.parametrize(("bound", "causes"), [("11s", ["repetition"]), ("14s", []), ("1s", [])])
+def test_pass_of_a_lab_has_an_assumption_only_if_predicted_seeds_disagree(tmp_path, bound, causes):
+    passed = predict(build_all(write(tmp_path, DELAYED_REPORT))[0]).outcome
+    (plan,) = build_all(write(tmp_path, DELAYED_REPORT.replace("11s", bound)))
+    outcome = with_repetitions(replace(passed, plan=plan, backend="netns", virtual=False))
     assert [item.parameter("cause") for item in outcome.assumptions] == causes
 
 

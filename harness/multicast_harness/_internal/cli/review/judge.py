@@ -7,6 +7,7 @@ from pathlib import Path
 
 import click
 
+from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.engine.runner.folder import PLAN, SOURCE, check_folder
@@ -62,9 +63,10 @@ def command(
         if variant.name == plan.variant:  # the review simulates the variant, so it must be the one that ran
             outcome = apply_review(with_review(outcome, stored.records, variant))
     else:
-        outcome = with_stored_review(evaluate_folder(plan, run).outcome, run)
+        stored = evaluate_folder(plan, run)
+        outcome = with_stored_review(stored.outcome, run)
     results = Results(wants_json=wants_json, quiet=False, strict=strict, all_assumptions=show_all)
-    if strict:
+    if strict and (outcome.virtual or not History(stored.records, plan).is_from_earlier_release):
         from multicast_harness._internal.engine.batch.repetitions import with_repetitions  # noqa: PLC0415  slow to import
 
         outcome = with_repetitions(outcome)

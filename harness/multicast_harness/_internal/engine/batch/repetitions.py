@@ -19,6 +19,7 @@ from ..runner.backends import MODEL
 from ..runner.outcome import Outcome
 from ..runner.predict import Prediction, predict_or_interrupt
 from ..runner.reseeding import MAX_SEEDS
+from ..runner.sensitivity import is_predictable
 from .coordinator import Batch
 
 _FAST_CLOCK = 1 - 1e-6
@@ -26,13 +27,15 @@ _FAST_CLOCK = 1 - 1e-6
 
 
 def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
-    """Return an outcome in which each predicted pass that a repetition reverses has an assumption.
+    """Return an outcome in which each pass that a repetition reverses has an assumption.
 
-    The outcome of a lab is unchanged. Raises KeyboardInterrupt.
+    Raises KeyboardInterrupt.
     """
-    if outcome.backend != MODEL or outcome.other is not None or not _depends_on_snooping(outcome.plan):
+    if not _depends_on_snooping(outcome.plan):
         return outcome
     batch = batch or Batch()
+    if outcome.backend != MODEL or outcome.other is not None:
+        return _with_predicted_seeds(outcome, batch)
     verdicts = list(outcome.verdicts)
     for condition, plan in _variations(outcome.plan):
         if not any(map(_is_undoubted_pass, verdicts)):
@@ -45,8 +48,27 @@ def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
             problem = f"cannot be predicted {condition}"
         for index, verdict in enumerate(verdicts):
             if failures[index] and _is_undoubted_pass(verdict):
-                assumptions = (*verdict.assumptions, _assumption(verdict, problem))
-                verdicts[index] = replace(verdict, assumptions=assumptions)
+                verdicts[index] = _with_doubt(verdict, problem)
+    return replace(outcome, verdicts=tuple(verdicts))
+
+
+def _with_predicted_seeds(outcome: Outcome, batch: Batch) -> Outcome:
+    """Doubt each pass of a lab that the model passes with some seeds and fails with others.
+
+    If the model always fails, the lab is the better evidence. Clusters and tools are too slow to repeat.
+    """
+    plan = outcome.plan
+    if plan.tools or not is_predictable(outcome) or not any(map(_is_undoubted_pass, outcome.verdicts)):
+        return outcome
+    try:
+        samples = {condition: batch.answer(_failures_of, seeded) for condition, seeded in _other_seeds(plan)}
+    except HarnessError:  # only a lab can run this plan
+        return outcome
+    verdicts = list(outcome.verdicts)
+    for index, verdict in enumerate(verdicts):
+        failing = [condition for condition, failures in samples.items() if failures[index]]
+        if 0 < len(failing) < len(samples) and _is_undoubted_pass(verdict):
+            verdicts[index] = _with_doubt(verdict, f"is not met in the model {failing[0]}")
     return replace(outcome, verdicts=tuple(verdicts))
 
 
@@ -63,10 +85,14 @@ def _depends_on_snooping(plan: Plan) -> bool:
     return has_multicast and any(config.snooping for _, config in snooping_configurations(plan))
 
 
-def _variations(plan: Plan) -> Iterator[tuple[str, Plan]]:
-    """Yield other possible runs of a plan, each with a clause that describes the difference."""
+def _other_seeds(plan: Plan) -> Iterator[tuple[str, Plan]]:
     for seed in range(plan.seed + 1, plan.seed + 1 + MAX_SEEDS):
         yield f"with the random delays of seed {seed}", replace(plan, seed=seed)
+
+
+def _variations(plan: Plan) -> Iterator[tuple[str, Plan]]:
+    """Yield other possible runs of a plan, each with a clause that describes the difference."""
+    yield from _other_seeds(plan)
     if not plan.streams:
         return
     reordered = tuple(replace(stream, receivers=stream.receivers[::-1]) for stream in plan.streams)
@@ -84,11 +110,12 @@ def _failures_of(prediction: Prediction) -> tuple[bool, ...]:
     return tuple(verdict.status is Status.FAILED for verdict in prediction.outcome.verdicts)
 
 
-def _assumption(verdict: Verdict, problem: str) -> Assumption:
+def _with_doubt(verdict: Verdict, problem: str) -> Verdict:
     where = verdict.expectation.where
-    return AssumptionCode.RANDOM_OUTCOME.assumption(
+    doubt = AssumptionCode.RANDOM_OUTCOME.assumption(
         file=str(where.file),
         line=where.line,
         reason=f"this expectation {problem}, so a real network may not meet it",
         cause="repetition",
     )
+    return replace(verdict, assumptions=(*verdict.assumptions, doubt))
