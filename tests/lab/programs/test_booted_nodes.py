@@ -50,7 +50,8 @@ TRUNK = """\
 network:
   switches:
     sw1:
-      profile: cisco-catalyst
+      profile: class-a
+      querier: on
       vlans: [50]
       ports: {Po1: {mode: trunk, members: [Gi1/0/1, Gi1/0/2], lacp: active, lacp_rate: fast}}
   nodes:

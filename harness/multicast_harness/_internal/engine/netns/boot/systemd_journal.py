@@ -35,7 +35,7 @@ exec {SYSTEMD} --log-target=journal-or-kmsg --log-level=info
 systemd loads its units before journald runs, and writes their errors to /dev/kmsg.
 """
 _EARLY_MESSAGE = re.compile(r"<\d+>(?P<source>[^\[]+)\[\d+\]: (?P<message>.*)")
-_QUOTED_LINES = 4
+_QUOTED_LINES = 6
 _KILLED_BY_SIGNAL = 128
 _FAILED_JOBS = frozenset({"dependency", "timeout", "assert", "unsupported"})
 """The results of a job whose unit does not start, although it may never enter the failed state."""
