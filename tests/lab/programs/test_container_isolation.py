@@ -179,6 +179,11 @@ def test_command_is_process_1_after_an_install_and_a_restart(lab):
         assert start_command(node, f"echo process $$; {IDLE}").lines("^process 1$")
 
 
+def test_stop_kills_a_command_that_does_not_handle_the_signal(lab):
+    lab.do(install={"node": "n1", "image": "other"})
+    assert start_command(lab.nodes["n1"]).stop(within=0.2) == -9
+
+
 def test_program_that_ends_with_process_1_fails_the_test(project, tmp_path):
     def kill_command():
         with open_lab("a.scenario.yaml", backend="netns", directory=project, folder=tmp_path) as lab:
