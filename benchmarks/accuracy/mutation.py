@@ -38,12 +38,14 @@ TESTS = (
     "tests/unit/plan/test_programs_in_scenarios.py",
     "tests/model/clusters",
     "tests/model/networks/test_bonds_predicted.py",
+    "tests/model/networks/test_competing_senders.py",
     "tests/model/networks/test_neighbour_resolution.py",
     "tests/model/networks/test_router_memberships.py",
     "tests/model/review/test_accept_entries.py",
     "tests/model/simulator/test_lab_disagreements.py",
     "tests/model/traffic/test_discovery_and_patterns.py",
     "tests/model/traffic/test_reassembly_predicted.py",
+    "tests/model/vendors/test_deciding_defaults.py",
     "tests/model/vendors/test_vendor_defaults.py",
 )
 

@@ -498,3 +498,54 @@ def test_votes_are_an_assumption_while_a_ring_waits_for_the_quorum_device(expect
     traffic = "ring: {corosync: [n1, n2], transport: udpu, token: 2s, messages: 1/s, quorum_device: {on: n3}}"
     timeline = "{at: 12s, silence: {between: [n2, sw]}}"
     assert races(verdict_of(one_switch(), traffic, f"cluster: ring, {expectation}", timeline)) == subjects
+
+
+LOSSY = one_switch(third="impair: {loss: 1%}")
+LOSSY_IGMP = one_switch(f"profile: class-c, {QUERIER}", "impair: {loss: 10%, only: igmp}")
+FLAP = "{at: 12s, link_down: n3}, {at: 13s, link_up: n3}"
+EXPIRING = one_switch("profile: class-c, membership_interval: 20s", "igmp_version: 2")
+
+
+@pytest.mark.parametrize(
+    ("network", "expectation", "timeline", "cause"),
+    [
+        (LOSSY, "deliver: s, until: 1s, result: all", "", "loss"),
+        (
+            LOSSY,
+            "deliver: s, until: 1s, result: all",
+            "{at: 9s, impair: {from: sw, to: n2, loss: 1%}}",
+            "loss",
+        ),
+        (LOSSY, "deliver: s, to: n3, result: {loss: {at_least: 0.1%}}", "", "loss"),
+        (LOSSY_IGMP, "queries: n3, count: {at_least: 1}", "", "lost-reports"),
+        (LOSSY_IGMP, "deliver: s, from: 45s, result: all", FLAP, "lost-reports"),
+        (
+            one_switch(f"profile: class-c, {QUERIER}"),
+            "heals: s, after: 12s, within: 4s",
+            FLAP,
+            "response-time",
+        ),
+        (EXPIRING, "stops: s, to: n3, between: [15s, 29.9s]", "", "response-time"),
+    ],
+)
+def test_random_value_is_an_assumption_of_each_kind_of_bound(network, expectation, timeline, cause):
+    assert cause in random_causes(verdict_of(network, STREAM, expectation, timeline))
+
+
+@pytest.mark.parametrize(("most", "causes"), [("10%", ["loss"]), ("90%", [])])
+def test_random_loss_is_an_assumption_of_a_probe_without_margin(most, causes):
+    verdict = verdict_of(LOSSY, "p: {omping: all, count: 20}", f"reports: p, loss: {{at_most: {most}}}")
+    assert random_causes(verdict) == causes
+
+
+@pytest.mark.parametrize(
+    "expectation",
+    [
+        "at: 14.2s, quorate: all",
+        "at: 40s, since: 14.7s, new_rings: 0",
+        "at: 40s, since: 9s, longest_pause: {at_least: 4.2s}",
+    ],
+)
+def test_event_near_any_bound_of_a_cluster_is_an_assumption(expectation):
+    verdict = verdict_of(one_switch(), CLUSTER, f"cluster: ring, {expectation}", "{at: 10s, partition: n3}")
+    assert races(verdict) == ["event-time"]

@@ -126,6 +126,22 @@ def test_link_must_come_up_again_after_a_reboot():
     assert status_of("links: up", HEALTHY + LINKS, sections) is FAILED
 
 
+@pytest.mark.parametrize("part", [{"links_up": True}, {"device_votes": True}])
+def test_cluster_without_links_or_a_device_cannot_prove_that_they_work(part):
+    plan = planned("traffic: {ring: {corosync: n, transport: udpu}}", "cluster: ring, at: 98s, ring: whole")
+    (verdict,) = judge(plan, lab_run(plan, HEALTHY + votes(1, 3)), [replace(plan.expectations[0], **part)])
+    assert verdict.status is INCONCLUSIVE
+
+
+def test_cluster_without_a_running_node_is_not_whole():
+    plan = planned(
+        cluster(steps="{at: 20s, crash: n1}, {at: 20s, crash: n2}, {at: 20s, crash: n3}"),
+        "cluster: ring, at: 10s, ring: whole",
+    )
+    (verdict,) = judge(plan, lab_run(plan, HEALTHY), [replace(plan.expectations[0], at_s=30.0)])
+    assert verdict.status is FAILED
+
+
 def test_pauses_are_unknown_without_the_end_of_the_run():
     plan = planned(cluster(), "cluster: ring, at: 10s, longest_pause: 9s")
     records = lab_run(plan, HEALTHY + votes(99, 3))

@@ -1,5 +1,7 @@
 """A node is not reported as safe after a repeated, brief or unfinished outage that can get it fenced."""
 
+from dataclasses import replace
+
 import pytest
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import FencingReady, NodeReset, ToolEnded
@@ -39,6 +41,7 @@ def ready(hosts=NODES):
         ("proxmox", "", split(5) + ring(10) + split(11), FENCED),
         ("{policy: proxmox, nodes: [n3]}", "", split(30), FENCED),
         ("proxmox", REBOOT, ring(11) + split(30), FENCED),
+        ("proxmox", "{at: 20s, restart_corosync: n3}", ring(21, MAJORITY), FENCED),
         ("proxmox", SHORT_PAUSE, [], SAFE),
         ("proxmox", SHORT_PAUSE + ", {at: 20s, pause: n3}, {at: 29.5s, resume: n3}", [], POSSIBLE),
         ("proxmox", SHORT_PAUSE + ", {at: 20s, pause: n3}, {at: 31s, resume: n3}", [], FENCED),
@@ -93,6 +96,34 @@ def test_sbd_resets_a_quorate_node_that_loses_its_only_peer(steps, later, state)
     assert states(f"{TWO_NODES}timeline: [{steps}]", records)[0] is state
 
 
+def test_pacemaker_fences_for_a_pause_that_begins_within_the_window():
+    records = ring(0.5) + deliveries(1, 20) + split(28) + deliveries(28, 100, MAJORITY)
+    assert states(cluster("fencing: pacemaker"), records, until_s=25) == [SAFE, SAFE, FENCED]
+
+
+def test_unfinished_pause_outweighs_a_longer_pause():
+    records = ring(0.5) + deliveries(1, 20) + deliveries(40, 94)
+    assert states(cluster("fencing: pacemaker"), records) == [UNDECIDED] * 3
+
+
+def test_restarted_nodes_forget_that_a_peer_has_shut_down():
+    steps = (
+        "{at: 5s, shutdown: n3}, {at: 10s, shutdown: n1}, {at: 10s, shutdown: n2}, "
+        "{at: 20s, boot: n1}, {at: 20s, boot: n2}, {at: 20s, boot: n3}"
+    )
+    records = HEALTHY + ring(6, MAJORITY) + split(21)
+    assert states(cluster("fencing: pacemaker", steps), records)[2] is FENCED
+
+
+def test_prediction_of_installed_fencing_uses_the_timers():
+    plan = planned(
+        cluster("fencing: {policy: proxmox, tool: system}"), "cluster: ring, at: 98s, fenced: none"
+    )
+    started, *rest = lab_run(plan, HEALTHY + split(20))
+    history = History([replace(started, backend="model"), *rest], plan)
+    assert assess_cluster(history, plan.tools[0]).fenced == ("n3",)
+
+
 def test_no_node_is_safe_if_sbd_conflicts_with_the_quorum_device():
     assert states(cluster("fencing: sbd, quorum_device: idle"), HEALTHY + votes(1, 4)) == [UNDECIDED] * 3
 
@@ -103,6 +134,7 @@ def test_no_node_is_safe_if_sbd_conflicts_with_the_quorum_device():
     [
         (ready(), SAFE),
         (ready(MAJORITY), UNDECIDED),
+        (ready() + split(95), UNDECIDED),
         (ready() + [NodeReset(at_s=50, host=host, cause="watchdog") for host in ("n2", "n3")], FENCED),
     ],
 )

@@ -3,7 +3,12 @@
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import ConnectionsProbed, ToolEnded, ToolReplies
+from multicast_harness._internal.analysis.observations.model import (
+    ConnectionsProbed,
+    ToolEnded,
+    ToolReplies,
+    ToolStatistics,
+)
 
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,
@@ -99,3 +104,10 @@ def test_any_contact_up_to_the_deadline_is_a_discovery(records, status):
 )
 def test_report_covers_all_hosts_and_senders(traffic, bounds, records, status):
     assert verdict_of(traffic, f"reports: probe, {bounds}", [*ENDS, *records]).status is status
+
+
+def test_report_uses_the_duplicates_in_the_final_statistics():
+    statistics = ToolStatistics(
+        at_s=19, tool=1, host="n3", peer="n2", cast="multicast", sent=1, received=1, duplicates=1
+    )
+    assert verdict_of(OMPING, "reports: probe, duplicates: 0", [*ENDS, reply(1), statistics]).status is FAILED

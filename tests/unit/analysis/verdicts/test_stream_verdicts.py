@@ -136,3 +136,13 @@ def test_host_load_affects_a_query_count_only_if_it_can_change_the_result(
     ]
     expectation = f"queries: [n2, n3], from: 10s, count: {count}"
     assert verdict_of(STREAM, expectation, [*queries, disturbance]).status is status
+
+
+@pytest.mark.parametrize(
+    ("bound", "ranges"),
+    [("at_most: 0%", [(50, 51, "n2")]), ("at_least: 100%", [(0, 100, "n1"), (0, 50, "n2")])],
+)
+def test_load_includes_the_later_datagrams_of_each_sender(bound, ranges):
+    flooded = [arrivals(*numbers, hosts=(), flooded=("idle",)) for numbers in ranges]
+    records = [*OTHER_PAIRS, STEP, *flooded]
+    assert verdict_of(STREAM, f"load: non-members, stream: ring, {bound}", records).status is FAILED

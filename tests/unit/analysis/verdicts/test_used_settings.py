@@ -29,6 +29,7 @@ network:
 traffic:
   other: {{group: 239.9.9.9, senders: n1, receivers: n2, rate: 1/s}}
   data: {{group: {group}, senders: n1, receivers: [n2, n3], rate: 1/s}}
+  {traffic}
 timeline: [{{at: 1s, join: {{node: n1, stream: other}}}}, {step}]
 expect: [{{{expectation}}}]
 """
@@ -39,6 +40,7 @@ STEADY = {
     "node": "",
     "router": f"{{{TIMERS}, version: 2}}",
     "group": "239.1.1.1",
+    "traffic": "",
     "step": "",
     "expectation": "deliver: data, from: 30s, result: all",
 }
@@ -122,6 +124,16 @@ def test_steady_network_depends_on_few_settings(changes, settings):
         (FLOODING | NON_MEMBER, "snooping"),
         (FLOODING | LEAVE, "snooping"),
         (FLOODING | FIREWALL, "snooping"),
+        (FLOODING | {"node": "firewall: {iptables: [-A OUTPUT -p igmp -j DROP]}"}, "snooping"),
+        (FLOODING | {"expectation": "load: non-members, stream: data, at_least: 90%"}, "snooping"),
+        ({"step": "{at: 41s, link_down: n3}, {at: 42s, link_up: n3}"}, "snooping"),
+        ({"switch": "class-c, membership_interval: 10s"}, "snooping unregistered membership_interval"),
+        (NO_QUERIER | {"switch": "class-a, membership_interval: 50s"}, "flood_until"),
+        (QUERIES, "snooping"),
+        (
+            {"expectation": "switch: sw2, at: 9s, groups: {239.1.1.1: n3, 232.1.1.1: none}"},
+            "any_source_in_ssm",
+        ),
         (FLOODING | {"step": "{at: 5s, set: {switch: sw2, snooping: on}}"}, "snooping without_a_rule"),
         (OWN_QUERIER | QUERIES, "query_interval max_response robustness startup_count version"),
         (OWN_QUERIER | LEAVE, "query_interval startup_count version"),
@@ -138,6 +150,21 @@ def test_steady_network_depends_on_few_settings(changes, settings):
 )
 def test_setting_is_reported_once_its_mechanism_is_used(changes, settings):
     assert set(settings.split()) - used_settings(changes) == set()
+
+
+@pytest.mark.parametrize(
+    ("traffic", "expectation"),
+    [
+        ("omping: [n1, n3], count: 5", "reports: last, exit: 0"),
+        ("corosync: [n1, n3]", "cluster: last, at: 9s, ring: whole"),
+        ("senders: n3, receivers: n1, rate: 1/s", "deliver: last, result: all"),
+    ],
+)
+def test_settings_are_reported_for_tools_and_for_the_switch_of_a_sender(traffic, expectation):
+    changes = {"traffic": f"last: {{{traffic}, group: 239.0.0.5}}", "expectation": expectation}
+    selector, expected = selector_and_expectation(changes)
+    assert "lookup" in {item.text for item in selector.assumptions(expected)}
+    assert "lookup" in {item.text for item in selector.defaults_of_run()}
 
 
 def test_defaults_of_a_whole_run_cover_every_stream():
