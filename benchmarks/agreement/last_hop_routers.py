@@ -11,6 +11,8 @@ the stream.
 After the router's link has flapped, FRR 8.4 forwards a source again before any report, and continues after
 the leave. The harness does not imitate this, so no membership ends in a case with a flap.
 
+A longer difference is accepted only if the plan declares it with the assumption "router-forwarding".
+
 The exit code is 1 if a case disagrees. FOLDER keeps the scenarios and run folders.
 """
 
@@ -121,19 +123,19 @@ def compare(folder: Path, seed: int) -> tuple[bool, str]:
     file.write_text(json.dumps(generate(seed)), encoding="utf-8")
     frr = run_scenario(f"{file}::frr", backend="virtual", folder=folder, allow_programs=True)
     reference = arrivals(frr)
-    model_s, lab_s = (
-        longest_difference_s(
-            reference, arrivals(run_scenario(f"{file}::members", backend=backend, folder=folder))
-        )
-        for backend in ("model", "virtual")
-    )
+    outcomes = [
+        run_scenario(f"{file}::members", backend=name, folder=folder) for name in ("model", "virtual")
+    ]
+    model_s, lab_s = (longest_difference_s(reference, arrivals(outcome)) for outcome in outcomes)
+    is_declared = any(item.code is AssumptionCode.ROUTER_FORWARDING for item in outcomes[0].plan.assumptions)
     static = run_scenario(f"{file}::unspecified", backend="model", folder=folder).verdicts[0]
     is_assumed = any(assumption.code is AssumptionCode.STATIC_ROUTE for assumption in static.assumptions)
     is_trusted = static.status is Status.PASSED and not is_assumed
-    agrees = max(model_s, lab_s) <= TOLERANCE_S and is_trusted == (frr.verdicts[0].status is Status.PASSED)
+    is_alike = max(model_s, lab_s) <= TOLERANCE_S
+    agrees = (is_alike or is_declared) and is_trusted == (frr.verdicts[0].status is Status.PASSED)
     line = (
         f"{seed:>5} {'agrees' if agrees else 'disagrees':<10} FRR {frr.verdicts[0].status.value}; "
-        f"the model differs for {model_s} s and the lab for {lab_s} s; "
+        f"the model differs for {model_s} s and the lab for {lab_s} s{' (declared)' if is_declared else ''}; "
         f"static routes {static.status.value}{' with an assumption' if is_assumed else ''}"
     )
     return agrees, line

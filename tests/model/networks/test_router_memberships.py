@@ -130,6 +130,12 @@ def test_router_relearns_its_members_within_the_response_time_after_link_up(tmp_
     assert predict(tmp_path, written, "members") == (Status.PASSED, codes)
 
 
+def test_join_with_a_source_outside_the_ssm_range_has_an_assumption(tmp_path):
+    written = routed_scenario(stream={"source_specific": True})
+    assert predict(tmp_path, written) == (Status.PASSED, {AssumptionCode.STATIC_ROUTE})
+    assert predict(tmp_path, written, "members") == (Status.PASSED, {AssumptionCode.ROUTER_FORWARDING})
+
+
 def test_router_rule_that_drops_reports_has_an_assumption(tmp_path):
     router = {"linux": {"commands": ["iptables -A INPUT -d 224.0.0.22 -j DROP"]}}
     assert AssumptionCode.ROUTER_FORWARDING in predict(tmp_path, routed_scenario(router=router), "members")[1]

@@ -8,7 +8,7 @@ from itertools import product
 
 from ..assumptions import Assumption, AssumptionCode
 from ..name_matching import format_names
-from ..net.protocols.dialect import Dialect
+from ..net.protocols.dialect import Dialect, source_specific
 from ..net.protocols.firewall.packet import Direction, Packet
 from ..net.protocols.fragments import packet_sizes
 from ..scenario.loader import LoadedVariant
@@ -27,6 +27,7 @@ _LOOSE = 2
 def router_assumptions(plan: Plan) -> Iterator[Assumption]:
     """Yield an assumption for each known difference from Linux that the plan's traffic can encounter."""
     for stream in routed_streams(plan):
+        yield from _sources_outside_ssm(plan, stream)
         for switch, mtu in dict.fromkeys((host.switch, host.mtu) for host in map(plan.host, stream.senders)):
             yield from _routing_differences(plan, stream, switch, mtu)
     yield from _unchecked_joins(plan)
@@ -37,6 +38,19 @@ def router_assumptions(plan: Plan) -> Iterator[Assumption]:
                 "host's firewall drops incoming queries"
             )
             yield AssumptionCode.FIREWALL_RULE.assumption(file=str(plan.file), reason=reason)
+
+
+def _sources_outside_ssm(plan: Plan, stream: PlanStream) -> Iterator[Assumption]:
+    """Yield an assumption for each router that follows source-specific joins of an any-source group."""
+    if not stream.source_specific or source_specific(stream.group):
+        return
+    interfaces = following_interfaces(route for route in plan.routes if route.includes(stream.group))
+    for router in dict.fromkeys(plan.host(name).owner for name in interfaces):
+        reason = (
+            f"{router} accepts source-specific joins for {stream.group}, but some routers, such as FRR, "
+            "ignore them outside the SSM range"
+        )
+        yield AssumptionCode.ROUTER_FORWARDING.assumption(file=str(plan.file), reason=reason, router=router)
 
 
 def _unchecked_joins(plan: Plan) -> Iterator[Assumption]:

@@ -7,7 +7,14 @@ from itertools import permutations, product
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
-from multicast_harness._internal.plan.types.model import Cast, Expectation, ExpectReport, PlanStream, Subject
+from multicast_harness._internal.plan.types.model import (
+    Cast,
+    Expectation,
+    ExpectReport,
+    Plan,
+    PlanStream,
+    Subject,
+)
 from multicast_harness._internal.plan.types.multicast_paths import find_domains, routed_streams
 from multicast_harness._internal.plan.types.routing import Forwarding, PlanRoute
 from multicast_harness._internal.plan.types.tools import PlanTool
@@ -48,7 +55,7 @@ def static_route_assumptions(
         egress = plan.host(name)
         reason = (
             f"{egress.owner} forwards {traffic} to {egress.interface} without a usable join for "
-            f'{stream.group}, which a PIM router does not; set "forwarding" to "members" or "static"'
+            f'{stream.group}, which a PIM router may not; set "forwarding" to "members" or "static"'
         )
         yield AssumptionCode.STATIC_ROUTE.assumption(file=str(plan.file), reason=reason, router=egress.owner)
 
@@ -77,16 +84,23 @@ def _periods_without_join(
 ) -> Iterator[tuple[float, float]]:
     """Yield the periods before ``until_s`` in which no join at a route's egress covered a pair's sender."""
     plan, group = history.plan, pair.stream.group
-    if route.has_assumed_version and group.version == 4 and source_specific(group):
-        # The table then accepts reports without a source, so the receiver's own settings decide.
-        version = plan.host(pair.receiver).forced_version.get(Dialect.IGMP, Dialect.IGMP.records_version)
-        if not pair.stream.source_specific or version < Dialect.IGMP.records_version:
-            yield 0.0, until_s
+    if group.version == 4 and _names_sources(plan, route, pair) != source_specific(group):
+        # An SSM group requires a source, and FRR rejects a source for any other group.
+        yield 0.0, until_s
     latency_s = max(_JOIN_LATENCY_S, _JOIN_LATENCY_REAL_S * plan.speed)
     source = plan.host(pair.sender).address_for(group)
     for from_s, joined_s in history.switches.periods_without_member(route.goes_out, group, source):
         if from_s < (end_s := min(joined_s - latency_s, until_s)):
             yield from_s, end_s
+
+
+def _names_sources(plan: Plan, route: PlanRoute, pair: Pair) -> bool:
+    """Return whether a receiver's IGMP reports would name sources, if the querier defaulted to IGMPv3."""
+    querier = plan.host(route.goes_out).querier[Dialect.IGMP].config
+    newest = Dialect.IGMP.records_version
+    is_old_host = plan.host(pair.receiver).forced_version.get(Dialect.IGMP, newest) < newest
+    is_old_querier = not (route.has_assumed_version or querier.supports_sources)
+    return pair.stream.source_specific and not is_old_host and not is_old_querier
 
 
 def _was_delivered(
