@@ -13,3 +13,4 @@ network:
         eth0: {on: sw1, address: 10.1.0.1/24}
         eth1: {on: sw2, address: 10.2.0.1/24}
       routes: on
+      forwarding: static

@@ -19,6 +19,7 @@ NOT_DRAWN = {
     "The key is only shown in reports or in configuration commands.": (
         *("*.why", "*.lines", "*.AclEntry.line", "*.Vlan.name", "*.Vlan.svi_unit", "*.AssumptionEntry.*"),
         *("*.Scenario.about", "*.Scenario.role", "*.Scenario.symptom", "*.Scenario.assumptions"),
+        *("*.Scenario.accept", "*.AcceptEntry.*"),
     ),
     "The loader expands the key, so no backend sees it.": (
         *("*.Scenario.topology", "*.TopologyUse.use", "*.Scenario.variants", "*.Variant.*"),
@@ -42,6 +43,7 @@ NOT_DRAWN = {
     "The key configures the installed fencing software, which agreement.fencing compares.": (
         *("*.Fencing.tool", "*.Fencing.action", "*.Fencing.boot_time", "*.Fencing.power_wait"),
     ),
+    "The comparison of backends already counts each duplicate.": ("*.Deliver.duplicates",),
     "The field is a part of a parsed time, and not a key in a file.": ("fields.Moment.step",),
 }
 """The patterns of the keys that are not drawn, by reason."""

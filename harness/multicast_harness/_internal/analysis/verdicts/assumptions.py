@@ -46,7 +46,7 @@ from .model import Status, Verdict
 from .paths import networks_until
 from .races.random_outcomes import RandomOutcomes
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
-from .router_joins import static_route_assumptions
+from .router_joins import program_route_assumptions, static_route_assumptions
 from .vendor_defaults import Domain, Evaluated
 
 if TYPE_CHECKING:
@@ -128,6 +128,8 @@ class Selector:
             )
 
         selected = [item.assumption for item in candidates if holds(item)]
+        if isinstance(expectation, ExpectProgram):
+            selected += program_route_assumptions(self._history, expectation.until_s)
         if tool is not None and (self._is_predicted or tool.made is not Made.SYSTEM):
             selected += merge_assumptions(self._history, tool, end_time_s(expectation))
         if tool is not None:

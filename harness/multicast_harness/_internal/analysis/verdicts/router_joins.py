@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from ipaddress import ip_address
 from itertools import permutations, product
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
 from multicast_harness._internal.plan.types.model import (
     Cast,
@@ -19,6 +21,7 @@ from multicast_harness._internal.plan.types.multicast_paths import find_domains,
 from multicast_harness._internal.plan.types.routing import Forwarding, PlanRoute
 from multicast_harness._internal.plan.types.tools import PlanTool
 from ..observations.history import History
+from ..observations.model import TableUpdate
 from ..observations.schedule import due
 from .host_load import end_time_s
 from .pairs import Pair, select
@@ -58,6 +61,40 @@ def static_route_assumptions(
             f'{stream.group}, which a PIM router may not; set "forwarding" to "members" or "static"'
         )
         yield AssumptionCode.STATIC_ROUTE.assumption(file=str(plan.file), reason=reason, router=egress.owner)
+
+
+def program_route_assumptions(history: History, until_s: float) -> Iterator[Assumption]:
+    """Yield an assumption for each router between programs whose joins are missing or did not last.
+
+    A run does not record the datagrams of programs, so the router's membership tables are the only evidence.
+    """
+    plan = history.plan
+    routes = [route for route in plan.routes if route.forwarding is Forwarding.ASSUMED_STATIC]
+    if not routes:
+        return
+    domains = find_domains((host.switch for host in plan.hosts), plan.links)
+    used = {domains[host.switch] for host in plan.nodes if history.programs.started_on(host.owner, until_s)}
+    updates: dict[str, list[TableUpdate]] = {}
+    for route in routes:
+        egress = plan.host(route.goes_out)
+        if domains[egress.switch] in used and len(used) > 1:
+            events = history.switches.until(egress.name, until_s)
+            members = (item for item in events if isinstance(item, TableUpdate) and item.table == "member")
+            updates.setdefault(egress.owner, []).extend(members)
+    for router, found in updates.items():
+        if not found or any(map(_is_unusable, found)):
+            reason = (
+                f"{router} forwards any multicast of the programs without a usable join, which a PIM router "
+                'does not; set "forwarding" to "members" or "static"'
+            )
+            yield AssumptionCode.STATIC_ROUTE.assumption(file=str(plan.file), reason=reason, router=router)
+
+
+def _is_unusable(update: TableUpdate) -> bool:
+    """Return whether a membership has expired, or lacks the source that its group requires."""
+    if update.present:
+        return source_specific(ip_address(update.group)) and not update.filter
+    return update.cause.kind in {CauseKind.MEMBER_AGED, CauseKind.SOURCE_AGED}
 
 
 def _pairs(history: History, expectation: Expectation, tool: PlanTool | None) -> Iterator[Pair]:
