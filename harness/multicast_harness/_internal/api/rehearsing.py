@@ -10,6 +10,7 @@ from ..changes.change_check.acceptance import parse_acceptance
 from ..changes.change_check.check_result import CheckResult
 from ..changes.change_check.load_check import decline_to_load, load_in_namespace
 from ..changes.change_check.losses import IntendedLoss
+from ..changes.change_check.needs_check import CheckScope
 from ..changes.change_check.report import ChangeReport
 from ..errors import ArgumentError
 from ..rollouts.rehearsal.end_state import EndStateCheck
@@ -92,7 +93,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
         )
         raise ArgumentError("new", message)
     options = need_options(site_options, require_healthy=True)
-    options = replace(options, checks_order=False, tolerates_restarts=True)
+    options = replace(options, scope=CheckScope.STATES, tolerates_restarts=True)
     intended = tuple(map(IntendedLoss.parse, as_strings(accept_loss)))
     lines = read_steps(None if steps is None else Path(steps), as_strings(step))
     if new is None and not commands and not lines:

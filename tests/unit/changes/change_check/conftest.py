@@ -1,11 +1,15 @@
 """Fixtures for the tests of ``check-change``."""
 
+import shutil
 from pathlib import Path
 
 import pytest
 from multicast_harness._internal.api import changes
 from multicast_harness._internal.api.changes import check_change
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+
+from support.sites.editing import Files
+from support.sites.layouts import LAYOUTS
 
 
 @pytest.fixture(autouse=True)
@@ -43,3 +47,18 @@ def check_hosts(tmp_path, monkeypatch):
         return check_change("old", "new", **options)
 
     return run
+
+
+@pytest.fixture
+def edit_cluster(tmp_path, monkeypatch):
+    """Write OLD and NEW as edited copies of a cluster with two links, whose networks are not simulated."""
+    monkeypatch.setattr(ChangeCheck, "networks", ())
+
+    def write(old=(), new=()):
+        for side, edits in (("old", old), ("new", new)):
+            shutil.copytree(LAYOUTS / "two-links-catalyst", tmp_path / side)
+            for edit in edits:
+                edit(Files(tmp_path / side))
+        return tmp_path / "old", tmp_path / "new"
+
+    return write

@@ -28,7 +28,7 @@ from .blame import Blame, Culprit
 from .check_result import CheckResult
 from .cluster_check import ClusterCheck, ClusterComparison, IsRepaired
 from .cluster_needs.deliberate_moves import Finding
-from .cluster_needs.findings import revise_with_needs
+from .cluster_needs.findings import CheckedChange, run_checks
 from .cluster_needs.known_paths import with_known_paths
 from .cluster_needs.old_token import fencing_doubts, may_have_old_token
 from .cluster_needs.replaced_cards import replaced_cards
@@ -45,7 +45,7 @@ from .inventory import Inventory
 from .line_diff import EndangeredNeed, SettingChange, Unverified
 from .losses import ConnectivityLoss
 from .matched_lags import MatchedLags, find_matched_lags
-from .needs_check import NeedOptions, check_needs
+from .needs_check import CheckScope, NeedOptions, check_needs
 from .network_assumptions import draft_in_vlan, network_assumptions
 from .network_models import SimulatedNetwork
 from .networks import Networks
@@ -122,7 +122,7 @@ class ChangeCheck:
     @cached_property
     def networks(self) -> tuple[SimulatedNetwork, ...]:
         """The networks that the configuration change affects and that must therefore be simulated."""
-        if not self._options.simulates_networks:
+        if CheckScope.END_STATE not in self._options.scope:
             return ()
         # On an invented network, only the hosts' firewalls and snooping settings can cause a real loss.
         has_rules = any(old or new for old, new in self._pairing.firewalls)
@@ -137,7 +137,7 @@ class ChangeCheck:
                 configured = replace(
                     simulation,
                     evaluates_connectivity=self._is_decisive(network),
-                    simulates_transition=self._options.checks_order,
+                    simulates_transition=CheckScope.ORDER in self._options.scope,
                     tolerates_restarts=self._options.tolerates_restarts,
                 )
                 simulations.append(configured)
@@ -249,7 +249,7 @@ class ChangeCheck:
             yield f"The cluster uses {self._unicast_transport}, so its nodes do not need multicast."
         if self.needs is not None:
             yield from self.needs.cabling_notes()
-        if self.needs is not None and self._options.checks_order:
+        if self.needs is not None and CheckScope.ORDER in self._options.scope:
             yield from self.needs.order_notes()
 
     def _compare_networks(
@@ -303,7 +303,7 @@ class ChangeCheck:
         sites = self._before, self._after
         if self.needs is None:
             return [*findings, *address_doubts(sites, self._hosts, self._vlan)]
-        return revise_with_needs(findings, self.needs, sites, self._hosts, self._options)
+        return run_checks(CheckedChange(findings, self.needs, sites, self._hosts), self._options.scope)
 
     def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:
         """Simulate corosync before and after the change, and find the lines that cause a regression."""

@@ -310,3 +310,15 @@ class FaultyLine(Unverified):
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Downtime(Unverified):
     """An interruption during the rollout only. ``--accept downtime`` accepts it, as does its location."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnparsedFile(Unverified):
+    """A changed file that has no line-by-line comparison."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ToolDependence(Unverified):
+    """A setting of an ``interface`` whose effect depends on the network tool of its host."""
+
+    interface: str

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from enum import Flag, auto
 from functools import cached_property
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -60,23 +61,33 @@ OrderCheck = Callable[[SiteState, SiteState, str], OrderFindings]
 """Searches for a safe order, given the old state, the new state and the name of the new corosync.conf."""
 
 
+class CheckScope(Flag):
+    """The part of a change to which a check applies."""
+
+    EVERY_STATE = auto()
+    """NEW, and each intermediate state of a rollout."""
+    END_STATE = auto()
+    """Only NEW. An intermediate state may still contain old addresses, or lack redundancy."""
+    ORDER = auto()
+    """The start, the order of the steps, and the loss during them. A rehearsal tests these itself."""
+    STATES = EVERY_STATE | END_STATE
+    ALL = STATES | ORDER
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NeedOptions:
     """The user's additions to the needs, and the needs to leave out.
 
     With ``require_healthy``, the result also depends on the parts of the site that do not change.
-    Without ``checks_order``, the caller checks the start, the order of the steps, and the loss during them.
-    With it, ``order_check`` searches for a safe order. The rehearsal provides that function.
-    Without ``simulates_networks``, the caller also finds the lasting loss of multicast.
+    ``scope`` selects the checks. ``order_check`` searches for a safe order, and the rehearsal provides it.
     With ``tolerates_restarts``, a temporary loss after a hypothetical switch restart is only noted.
     """
 
     flows: Sequence[NamedFlow] = ()
     ignored: Sequence[str] = ()
     require_healthy: bool = False
-    checks_order: bool = True
+    scope: CheckScope = CheckScope.ALL
     order_check: OrderCheck | None = None
-    simulates_networks: bool = True
     tolerates_restarts: bool = False
 
 
@@ -171,7 +182,7 @@ class NeedsCheck:
         self._order_check, self._requires_healthy = options.order_check, options.require_healthy
         listed = with_listed_interfaces(self._versions.states, cablings.old_site)
         self.old, self.new = with_lost_multicast(listed, cablings.old_site)[:2]
-        if options.checks_order and (replaced := _replaced_nodes(self.old, self.new)):
+        if CheckScope.ORDER in options.scope and (replaced := _replaced_nodes(self.old, self.new)):
             self.new = replace(self.new, off=self.new.off | replaced)
             self._order_check = None  # The old node must leave first, which is a precaution of its own.
         self.before, self.after = Assessment(self.old), Assessment(self.new)

@@ -19,7 +19,7 @@ from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Device
 from ..needs.card_names import with_card_names
 from ..needs.evidence import current_card_names
-from .line_diff import SettingChange, Unverified, changed_settings
+from .line_diff import SettingChange, UnparsedFile, Unverified, changed_settings
 
 
 @dataclass(frozen=True)
@@ -216,7 +216,7 @@ def _file_problem(old: InputFile | None, new: InputFile | None) -> Unverified | 
     path = str(present[0].path)
     for file in present:
         if file.problem:
-            return Unverified(file=path, reason=file.problem)
+            return UnparsedFile(file=path, reason=file.problem)
     if old is not None and new is not None:
         reason = _why_incomparable(old, new)
         return Unverified(file=path, reason=reason) if reason else None

@@ -32,11 +32,11 @@ def intended_losses(change: SiteChange, old: Path, new: Path) -> list[Connectivi
     if not hosts and not any(ports.values()):
         return []
     from ..change_check.gate import ChangeCheck  # noqa: PLC0415  most fixes replace nothing
-    from ..change_check.needs_check import NeedOptions  # noqa: PLC0415
+    from ..change_check.needs_check import CheckScope, NeedOptions  # noqa: PLC0415
 
     try:
         before, after = read_snapshots(old, new, options=change.options)
-        check = ChangeCheck(before, after, needs=NeedOptions(checks_order=False))
+        check = ChangeCheck(before, after, needs=NeedOptions(scope=CheckScope.STATES))
         result = check.run(Batch(), lambda *_: None)
     except HarnessError:  # The rehearsal reports the same error.
         return []

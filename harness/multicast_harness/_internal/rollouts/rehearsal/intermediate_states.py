@@ -11,7 +11,7 @@ from multicast_harness._internal.changes.change_check.check_result import CheckR
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 from multicast_harness._internal.changes.change_check.inputs.snapshot_files import read_snapshots
 from multicast_harness._internal.changes.change_check.load_check import Loader, check_loading
-from multicast_harness._internal.changes.change_check.needs_check import NeedOptions
+from multicast_harness._internal.changes.change_check.needs_check import CheckScope, NeedOptions
 from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.ingest.load import Site
@@ -22,7 +22,7 @@ from ..procedures.ordering.syntax import StepParser
 from .coverage import without_applied
 from .given_steps import StepLine, given_procedure
 
-_OPTIONS = NeedOptions(checks_order=False, simulates_networks=False)
+_OPTIONS = NeedOptions(scope=CheckScope.EVERY_STATE)
 """The rehearsal itself finds the effects of an intermediate state, so only its lines need to be checked."""
 
 

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 from ipaddress import IPv4Address
+from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.assessment import Assessment
@@ -46,6 +47,13 @@ _ENABLED = (
 )
 
 
+class Revision(NamedTuple):
+    """The finding about a changed line that a check has evaluated, and its replacement, if it has one."""
+
+    finding: Finding
+    replacement: Finding | None = None
+
+
 class DeliberateMoves:
     """Turns findings into assumptions where the needs decide.
 
@@ -62,8 +70,8 @@ class DeliberateMoves:
         self._renumbering = Renumbering(check, sites)
         self._replaced_cards = replaced_cards(check.old, check.new)
 
-    def revise(self, findings: Sequence[Finding]) -> Iterator[Finding]:
-        """Yield the findings, without those that the evaluation of the needs supersedes."""
+    def revisions(self, findings: Sequence[Finding]) -> Iterator[Revision]:
+        """Revise the findings that the evaluation of the needs supersedes."""
         # The lines that turn on a firewall are covered by the finding about that firewall.
         enabling_lines: set[tuple[str, int]] = set()
         for finding in findings:
@@ -74,14 +82,11 @@ class DeliberateMoves:
         are_needs_proven = comparison.are_met and all(change.is_certain for change in comparison.changes)
         for finding in findings:
             if isinstance(finding, ConnectivityLoss):
-                yield self._revise_loss(finding)
-                continue
-            if isinstance(finding, Unverified) and self._is_evaluated(finding, enabling_lines):
-                continue
-            if isinstance(finding, PossibleDrop) and are_needs_proven:
-                yield finding.as_possible_loss()
-            else:
-                yield finding
+                yield Revision(finding, self._revise_loss(finding))
+            elif isinstance(finding, Unverified) and self._is_evaluated(finding, enabling_lines):
+                yield Revision(finding)
+            elif isinstance(finding, PossibleDrop) and are_needs_proven:
+                yield Revision(finding, finding.as_possible_loss())
 
     def _revise_loss(self, loss: ConnectivityLoss) -> Finding:  # noqa: PLR0911  one return per intention
         """Return an assumption if a loss appears to be intended, and otherwise the loss."""

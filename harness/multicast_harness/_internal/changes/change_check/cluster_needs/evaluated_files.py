@@ -21,20 +21,22 @@ from multicast_harness._internal.ingest.storage_files import (
     storage_names,
 )
 from multicast_harness._internal.site.names import match_device_name
-from ..line_diff import FaultyLine, Unverified
+from ..line_diff import FaultyLine, UnparsedFile, Unverified
 from ..losses import ConnectivityLoss, PossibleLoss
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
 from .ceph_changes import evaluated_ceph_files
-from .deliberate_moves import Finding
+from .deliberate_moves import Finding, Revision
 from .guests import evaluated_guest_files
 from .host_services import changes_only_service_servers
 from .nfs_exports import export_findings
 from .stale_references import RemovedAddresses
 
 
-def revise_files(findings: Sequence[Finding], needs: NeedsCheck, old: Site, new: Site) -> Iterator[Finding]:
-    """Yield the findings, without those about the whole files of guests, services and new hosts."""
+def revise_files(
+    findings: Sequence[Finding], needs: NeedsCheck, old: Site, new: Site
+) -> Iterator[Finding | Revision]:
+    """Evaluate the files of guests, services and new hosts, and withdraw the doubts about them as a whole."""
     evaluated = evaluated_guest_files(old, new) | evaluated_ceph_files(needs, old, new)
     new_files = _new_server_files(needs, old)
     knows_nodes = len(configured_nodes(needs.new)) == len(needs.new.running)
@@ -63,13 +65,12 @@ def revise_files(findings: Sequence[Finding], needs: NeedsCheck, old: Site, new:
             evaluated.add(member.name)
             yield from export_findings(earlier, member, RemovedAddresses(needs.old, needs.new))
 
-    files = [file for file in (*old.files, *new.files) if file.member.name in evaluated]
-    superseded = {(file.member.name, file.problem) for file in files}
+    unread = {file.assumption for file in new.files if file.problem and file.member.name in evaluated}
     for finding in findings:
-        if isinstance(finding, Unverified) and finding.is_new_file and finding.file in new_files:
-            continue
-        if isinstance(finding, ConnectivityLoss) or (finding.file, finding.reason) not in superseded:
-            yield finding
+        is_new_server = isinstance(finding, Unverified) and finding.is_new_file and finding.file in new_files
+        is_evaluated = isinstance(finding, UnparsedFile) and finding.file in evaluated
+        if is_new_server or is_evaluated or finding in unread:
+            yield Revision(finding)
 
 
 def _removed_storage(old: Member | None, new: Member, site: Site) -> Iterator[Unverified]:

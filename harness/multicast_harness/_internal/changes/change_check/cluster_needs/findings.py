@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.crossings import traced_routes
 from multicast_harness._internal.changes.needs.end_state.host_behaviour import (
     reload_assumptions,
@@ -18,11 +19,11 @@ from multicast_harness._internal.changes.needs.start_state.start_comparison impo
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.base.likely_mistakes import correction_for
 from multicast_harness._internal.ingest.load import Site
-from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
+from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, ToolDependence, Unverified
 from ..losses import ReplacedGateway
-from ..needs_check import NeedOptions, NeedsCheck, flooding_doubts
+from ..needs_check import CheckScope, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
-from .deliberate_moves import DeliberateMoves, Finding
+from .deliberate_moves import DeliberateMoves, Finding, Revision
 from .dependencies import LineDependencies
 from .evaluated_files import revise_files
 from .guests import GuestCheck
@@ -39,63 +40,88 @@ from .uncertain_paths import path_doubts
 from .vxlan_zones import tunnel_findings
 
 
-def revise_with_needs(
-    findings: Sequence[Finding],
-    needs: NeedsCheck,
-    sites: tuple[Site, Site],
-    hosts: Sequence[DevicePair],
-    options: NeedOptions,
-) -> list[Finding]:
-    """Return the findings without the losses that the needs show to be deliberate, and with their doubts.
+class CheckedChange(NamedTuple):
+    """The input of every check. ``findings`` are those about the changed lines, before any revision.
 
     ``sites`` holds OLD and NEW, and ``hosts`` the two versions of each file that does not configure a switch.
     """
+
+    findings: Sequence[Finding]
+    needs: NeedsCheck
+    sites: tuple[Site, Site]
+    hosts: Sequence[DevicePair]
+
+
+class _Check(NamedTuple):
+    """A row of ``CHECKS``. It runs within ``scope``, and its revisions also need ``revises_in``."""
+
+    scope: CheckScope
+    run: Callable[[CheckedChange], Iterable[Finding | Revision]]
+    revises_in: CheckScope = CheckScope.EVERY_STATE
+
+
+def run_checks(change: CheckedChange, scope: CheckScope) -> list[Finding]:
+    """Return the revised findings about the changed lines, and the findings of the checks in a scope.
+
+    No check receives the results of another, so the order of the checks affects only that of the findings.
+    """
+    added: list[Finding] = []
+    replacements: dict[Finding, list[Finding | None]] = {}
+    for check in CHECKS:
+        if check.scope not in scope:
+            continue
+        for result in check.run(change):
+            if not isinstance(result, Revision):
+                added.append(result)
+            elif check.revises_in in scope:
+                replacements.setdefault(result.finding, []).append(result.replacement)
+    revised: list[Finding] = []
+    for finding in change.findings:
+        revised += _most_conclusive(replacements.get(finding, [finding]))
+    return [*revised, *change.needs.uncertain_needs(revised), *added]
+
+
+def _most_conclusive(replacements: Sequence[Finding | None]) -> Sequence[Finding]:
+    """Combine the revisions of one finding. A check that settles it overrules those that only restate it."""
+    if None in replacements:
+        return []
+    assumptions = [finding for finding in replacements if isinstance(finding, Assumption)]
+    return assumptions or list(filter(None, replacements))
+
+
+def _deliberate_changes(change: CheckedChange) -> Iterator[Revision]:
+    """Revise the findings about moved addresses, a new quorum device and the nodes that leave."""
+    needs = change.needs
     cluster_changes: list[SettingChange] = []
-    for pair in hosts:
+    for pair in change.hosts:
         if pair.new.device.cluster:
             cluster_changes += pair.changes
-    revised = list(DeliberateMoves(needs, sites, cluster_changes).revise(findings))
-    revised = list(_revise_port_security(revised, needs))
-    revised = list(_revise_mtu_races(revised, needs))
-    revised = [_with_gateway_code(finding, needs) for finding in revised]
-    revised = [_with_correction(finding) for finding in revised]
-    evaluated = new_server_lines(needs, cluster_changes) | _files_of_leaving_nodes(needs, sites[0])
-    revised = [finding for finding in revised if _place(finding) not in evaluated]
-    revised += list(needs.uncertain_needs(revised))
-    revised += StorageCheck(needs, *sites).findings()
-    guests = GuestCheck(needs, *sites)
-    revised += guests.findings()
-    revised += guests.filter_assumptions(findings)
-    revised += path_doubts(needs, sites[1])
-    if options.simulates_networks:  # An intermediate state of a rollout may contain old addresses.
-        revised += stale_references(needs, sites[1])
-        revised += replication_findings(needs, *sites)
-        revised += leftover_two_node(needs)
-        revised += resource_findings(needs, *sites)
-    revised += service_findings(needs, *sites)
-    revised += tunnel_findings(needs, *sites)
-    revised += renamed_nodes(needs, *sites)
-    revised += node_faults(needs)
-    revised += needs.listed_faults()
-    revised += needs.tracking_assumptions()
-    revised += limit_assumptions(needs.before, needs.after, needs.source)
+    yield from DeliberateMoves(needs, change.sites, cluster_changes).revisions(change.findings)
+    evaluated = new_server_lines(needs, cluster_changes) | _files_of_leaving_nodes(needs, change.sites[0])
+    yield from (Revision(finding) for finding in change.findings if _place(finding) in evaluated)
+
+
+def _guest_findings(change: CheckedChange) -> Iterator[Finding]:
+    guests = GuestCheck(change.needs, *change.sites)
+    yield from guests.findings()
+    yield from guests.filter_assumptions(change.findings)
+
+
+def _untested_paths(change: CheckedChange) -> Iterator[Finding]:
+    needs = change.needs
+    yield from limit_assumptions(needs.before, needs.after, needs.source)
     # An address may be idle in OLD, so the paths within the subnets prove nothing about the other needs.
     for trace in (traced_routes, subnet_routes):
-        dependencies = LineDependencies((needs.old, needs.new), sites, needs.cablings.possible_ports, trace)
-        revised += dependencies.doubts([needs.new])
-    revised += flooding_doubts(needs.old, [needs.new], needs.source)
-    if options.checks_order:
-        old_site, _ = sites
-        # No step of a rehearsal installs these files, so they remain doubts there.
-        revised = list(revise_files(revised, needs, *sites))
-        revised = list(revise_migration(revised, needs, sites))
-        revised += _outdated_copies(needs, *sites)
-        revised += lost_tolerance(needs)
-        revised += closed_cluster_ports(needs)
-        revised += needs.precautions()
-        revised += reload_assumptions(needs.before, needs.after, needs.source)
-        revised += start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
-    return revised
+        lines = LineDependencies((needs.old, needs.new), change.sites, needs.cablings.possible_ports, trace)
+        yield from lines.doubts([needs.new])
+    yield from flooding_doubts(needs.old, [needs.new], needs.source)
+
+
+def _rollout_findings(change: CheckedChange) -> Iterator[Finding]:
+    needs, (old_site, _) = change.needs, change.sites
+    yield from needs.precautions()
+    yield from reload_assumptions(needs.before, needs.after, needs.source)
+    yield from start_mismatches(needs.before, old_site, keeps_connections=needs.comparison.keeps_quorum)
 
 
 def _outdated_copies(needs: NeedsCheck, old_site: Site, new_site: Site) -> Iterator[FaultyLine]:
@@ -127,32 +153,39 @@ def _place(finding: Finding) -> tuple[str, int] | None:
     return (finding.file, finding.line) if isinstance(finding, Unverified) else None
 
 
-def _revise_port_security(findings: Sequence[Finding], needs: NeedsCheck) -> Iterator[Finding]:
-    sufficient = sufficient_limit_lines(needs.new) if findings else set()
-    for finding in findings:
+def _revise_port_security(change: CheckedChange) -> Iterator[Revision]:
+    sufficient = sufficient_limit_lines(change.needs.new) if change.findings else set()
+    for finding in change.findings:
         if isinstance(finding, Unverified) and _place(finding) in sufficient:
             reason = "the card on this port is assumed to send only from its own MAC address"
-            yield replace(finding, reason=reason).out_of_scope()
-        else:
-            yield finding
+            yield Revision(finding, replace(finding, reason=reason).out_of_scope())
 
 
-def _revise_mtu_races(findings: Sequence[Finding], needs: NeedsCheck) -> Iterator[Finding]:
-    codes = {finding.code for finding in findings if isinstance(finding, Unverified)}
-    tolerated = tolerated_mtu_races(needs.before, needs.after) if AssumptionCode.HOST_MTU in codes else set()
-    for finding in findings:
-        if isinstance(finding, Unverified) and (finding.file, finding.reason) in tolerated:
-            yield replace(
-                finding, reason=f"{finding.reason}; the needs are met with both MTUs"
-            ).out_of_scope()
-        else:
-            yield finding
+def _revise_mtu_races(change: CheckedChange) -> Iterator[Revision]:
+    doubts = [finding for finding in change.findings if isinstance(finding, ToolDependence)]
+    races = [doubt for doubt in doubts if doubt.code is AssumptionCode.HOST_MTU]
+    tolerated = tolerated_mtu_races(change.needs.before, change.needs.after) if races else set()
+    for race in races:
+        if (race.file, race.interface) in tolerated:
+            reason = f"{race.reason}; the needs are met with both MTUs"
+            yield Revision(race, replace(race, reason=reason).out_of_scope())
 
 
-def _with_gateway_code(finding: Finding, needs: NeedsCheck) -> Finding:
+def _revise_advice(change: CheckedChange) -> Iterator[Revision]:
+    """Advise one acceptance for a new gateway, and the correction of a line that is probably a mistake."""
+    for finding in change.findings:
+        if isinstance(finding, ReplacedGateway):
+            yield Revision(finding, _with_gateway_code(finding, change.needs))
+        elif (
+            type(finding) is Unverified
+            and finding.change == "added"
+            and (remedy := correction_for(finding.reason))
+        ):
+            yield Revision(finding, EndangeredNeed.instead_of(finding, remedy))
+
+
+def _with_gateway_code(finding: ReplacedGateway, needs: NeedsCheck) -> Finding:
     """Let one code accept both a new gateway outside the input and the lines that select it."""
-    if not isinstance(finding, ReplacedGateway):
-        return finding
     unknown = {
         change.latest.name
         for change in needs.comparison.changes
@@ -167,12 +200,31 @@ def _with_gateway_code(finding: Finding, needs: NeedsCheck) -> Finding:
     return finding
 
 
-def _with_correction(finding: Finding) -> Finding:
-    """Advise the correction of an added line that is probably a mistake, instead of its acceptance."""
-    if (
-        type(finding) is Unverified
-        and finding.change == "added"
-        and (remedy := correction_for(finding.reason))
-    ):
-        return EndangeredNeed.instead_of(finding, remedy)
-    return finding
+_EVERY_STATE, _END_STATE, _ORDER = CheckScope.EVERY_STATE, CheckScope.END_STATE, CheckScope.ORDER
+CHECKS = (
+    _Check(_EVERY_STATE, _deliberate_changes),
+    _Check(_EVERY_STATE, _revise_port_security),
+    _Check(_EVERY_STATE, _revise_mtu_races),
+    _Check(_EVERY_STATE, _revise_advice),
+    # No step of a rehearsal installs the files that these two checks evaluate, so they remain doubts there.
+    _Check(_END_STATE, lambda change: revise_files(change.findings, change.needs, *change.sites), _ORDER),
+    _Check(_END_STATE, lambda change: revise_migration(change.findings, change.needs, change.sites), _ORDER),
+    _Check(_EVERY_STATE, lambda change: StorageCheck(change.needs, *change.sites).findings()),
+    _Check(_EVERY_STATE, _guest_findings),
+    _Check(_EVERY_STATE, lambda change: path_doubts(change.needs, change.sites[1])),
+    _Check(_END_STATE, lambda change: stale_references(change.needs, change.sites[1])),
+    _Check(_END_STATE, lambda change: replication_findings(change.needs, *change.sites)),
+    _Check(_END_STATE, lambda change: leftover_two_node(change.needs)),
+    _Check(_END_STATE, lambda change: resource_findings(change.needs, *change.sites)),
+    _Check(_EVERY_STATE, lambda change: service_findings(change.needs, *change.sites)),
+    _Check(_EVERY_STATE, lambda change: tunnel_findings(change.needs, *change.sites)),
+    _Check(_EVERY_STATE, lambda change: renamed_nodes(change.needs, *change.sites)),
+    _Check(_EVERY_STATE, lambda change: node_faults(change.needs)),
+    _Check(_EVERY_STATE, lambda change: change.needs.listed_faults()),
+    _Check(_EVERY_STATE, lambda change: change.needs.tracking_assumptions()),
+    _Check(_EVERY_STATE, _untested_paths),
+    _Check(_END_STATE, lambda change: _outdated_copies(change.needs, *change.sites)),
+    _Check(_END_STATE, lambda change: lost_tolerance(change.needs)),
+    _Check(_END_STATE, lambda change: closed_cluster_ports(change.needs)),
+    _Check(_ORDER, _rollout_findings),
+)

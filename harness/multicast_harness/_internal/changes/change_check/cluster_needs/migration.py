@@ -15,14 +15,14 @@ from multicast_harness._internal.ingest.load import Site
 from ..line_diff import FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from ..pairing import pair_files
-from .deliberate_moves import Finding
+from .deliberate_moves import Finding, Revision
 from .dependencies import LineDependencies
 
 
 def revise_migration(
     findings: Sequence[Finding], needs: NeedsCheck, sites: tuple[Site, Site]
-) -> Iterator[Finding]:
-    """Yield the findings, with the doubts about a new migration network in place of its unevaluated file."""
+) -> Iterator[Finding | Revision]:
+    """Yield the doubts about a new migration network in place of its unevaluated file."""
     old, new = sites
     networks = {}
     for before, after in pair_files(old.files, new.files):
@@ -32,8 +32,7 @@ def revise_migration(
     for finding in findings:
         if isinstance(finding, Unverified) and finding.file in networks:
             yield from _doubts(finding, networks[finding.file], needs, sites)
-        else:
-            yield finding
+            yield Revision(finding)
 
 
 def _doubts(

@@ -38,7 +38,7 @@ from ..cluster_check import ClusterComparison
 from ..host_ports import HostPorts
 from ..inputs.snapshot_files import UNNAMED_HOST
 from ..inventory import Inventory, names_any
-from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, Unverified
+from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, ToolDependence, Unverified
 from ..losses import ConnectivityLoss, MovedGateway, ReplacedGateway
 from ..pairing import DevicePair
 from ..site import switch_pairs
@@ -271,7 +271,13 @@ class _HostChange:
                 yield self._as_replaced_gateway(reported) if difference.subject == "routes" else reported
 
         for doubt in changed_tool_doubts(self._pair.old.device, self._pair.new.device):
-            yield Unverified(file=str(self._new.path), reason=doubt.reason, code=doubt.code, needs_input=True)
+            yield ToolDependence(
+                file=str(self._new.path),
+                interface=doubt.interface,
+                reason=doubt.reason,
+                code=doubt.code,
+                needs_input=True,
+            )
 
         _, pasted_output = self._pair.outputs
         for line, option in new_invalid_options(self._pair.old, self._pair.new):

@@ -65,7 +65,7 @@ def tool_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator[
 
 
 def tolerated_mtu_races(old: Assessment, new: Assessment) -> set[tuple[str, str]]:
-    """Return the file and the reason of each doubt about a bridge whose specified MTU may not apply.
+    """Return the file and the name of each bridge whose specified MTU may not apply.
 
     Return nothing unless the needs are also met if all those bridges get the larger MTU of their ports.
     Between unequal MTUs, TCP negotiates its segment size and knet discovers the path MTU.
@@ -84,7 +84,7 @@ def tolerated_mtu_races(old: Assessment, new: Assessment) -> set[tuple[str, str]
             port_mtu = min(host.tracer.mtu(port.name) for port in network.lower(bridge))
             if bridge.mtu and bridge.mtu < port_mtu and _has_known_ports(new, host, bridge.name):
                 interfaces[bridge.name] = replace(bridge, mtu=port_mtu)
-                doubts.add((host.configuration.ledger.source, doubt.reason))
+                doubts.add((host.configuration.ledger.source, bridge.name))
         device = replace(host.device, network=HostNetwork(interfaces.values()))
         raced_hosts.append(replace(host, device=device))
     if doubts and _impaired_need(old, new, _with_hosts(new, raced_hosts)):
