@@ -8,10 +8,7 @@ from ipaddress import ip_address, ip_interface
 import pytest
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.topics.firewall.flows import DEFAULT_FLOWS
-from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import (
-    Extent,
-    host_firewalls,
-)
+from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import host_firewalls
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.facts import Family, Filtered
@@ -21,6 +18,7 @@ from multicast_harness._internal.ingest.draft.outputs import outputs
 from multicast_harness._internal.ingest.outputs.base.text import numbered_lines
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall
+from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.plan.settings.firewall import read_rules
 

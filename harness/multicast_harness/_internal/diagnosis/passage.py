@@ -14,13 +14,14 @@ from ..facts.firewall import FirewallRules
 from ..facts.flows import MembershipList, MulticastRoute
 from ..facts.hosts import RouteTable
 from ..net.protocols.firewall.conditions import Field
+from ..net.protocols.firewall.outcomes import Extent
 from ..site.flows import Flow, FlowOrigin
 from .fact_index import FactIndex
 from .graded_findings import Graded
 from .rule_types import Weight
 from .topics.firewall.firewall_findings import describe_drops
 from .topics.firewall.flows import EPHEMERAL_PORT, HostFlow, Purpose
-from .topics.firewall.host_firewall import Extent, host_firewalls
+from .topics.firewall.host_firewall import host_firewalls
 from .topics.hosts.endpoints import Endpoint
 from .topics.hosts.host_state import host_states
 from .topics.multicast import flow_findings

@@ -6,30 +6,31 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from ipaddress import ip_interface
 from itertools import product
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.net.protocols.firewall.outcomes import (
-    MASQUERADE,
-    matched_interfaces_and_sources,
+    Extent,
+    RuleEffect,
+    flow_drops,
+    host_results,
+    on_possible_interfaces,
+    packet_drops,
+    source_translation,
+    translations,
 )
 from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet
 from multicast_harness._internal.net.protocols.firewall.rules import (
     IP_HOOKS,
     ChainResult,
-    Effect,
     Ruleset,
     TooManyRulesError,
-    UnknownAction,
 )
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.openings import ChainAddress
 from .loading import LabRules
-
-_OTHER_INTERFACE = "?"
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +104,20 @@ class NodeFirewall:
         """Whether the rate of packets can decide if they pass."""
         return any(rules.ruleset.has_rate_limit for rules in self._filters)
 
+    @property
+    def may_drop_partly(self) -> bool:
+        """Whether ``partial_drops`` can have a result."""
+        return any(rules.ruleset.may_drop_partly for rules in self._filters)
+
+    def partial_drops(self, direction: Direction, packet: Packet) -> Iterator[tuple[Extent, Decision]]:
+        """Yield the rules that pass a small packet, but not its flow at full size or at a high rate."""
+        for rules in self._filters:
+            for variant in self._variants(rules, direction, packet):
+                with suppress(TooManyRulesError):  # ``decide`` reports such rules.
+                    for drop in flow_drops(rules.ruleset, [variant], direction, self._context(rules)):
+                        if drop.extent in {Extent.LARGE, Extent.SOME}:
+                            yield drop.extent, rules.explain(drop.cause.line)
+
     def decide(self, direction: Direction, packet: Packet, bridge_ports: Sequence[str] = ()) -> Decision:
         """Return whether a packet passes. If its interface is empty, it may use any interface but lo.
 
@@ -115,7 +130,7 @@ class NodeFirewall:
             return decision
         for rules in self.bridge_filters:
             on_ports = [
-                self._evaluate(rules, direction, replace(packet, interface=port)) for port in bridge_ports
+                self._evaluate(rules, direction, [replace(packet, interface=port)]) for port in bridge_ports
             ]
             if all(on_port.passes is False for on_port in on_ports):
                 return on_ports[0]
@@ -136,48 +151,31 @@ class NodeFirewall:
 
         Masquerading selects one of the ``masquerade_sources``.
         """
-        for action, rule in self._translations(Direction.OUT, packet, "postrouting"):
-            if action.name in MASQUERADE:
-                replacements = {source != packet.source for source in masquerade_sources}
-            elif action.source:
-                replacements = {action.replaces_source(str(packet.source))}
-            else:
-                replacements = {True, False}
-            if True in replacements:
-                return rule if all(replacements) else replace(rule, passes=None)
-            if rule.passes is False:
-                break
+        if "postrouting" not in self._nat_hooks:
+            return None
+        owners = list(self._chain_results(Direction.OUT, packet))
+        effect = source_translation((result for _, result in owners), str(packet.source), masquerade_sources)
+        for rules, result in owners:
+            if effect is not None and result is effect.result:
+                return _explain_translation(rules, effect)
         return None
 
     def destination_translation(self, direction: Direction, packet: Packet) -> Decision | None:
         """Return the rule that may give the first packet of a flow another destination or port, or None."""
         hook = "prerouting" if direction is Direction.IN else "output"
-        return next((rule for _, rule in self._translations(direction, packet, hook)), None)
-
-    def _translations(
-        self, direction: Direction, packet: Packet, hook: str
-    ) -> Iterator[tuple[UnknownAction, Decision]]:
-        """Yield the NAT rules of a hook that may match. ``passes`` is None if the match is uncertain."""
-        if hook not in self._nat_hooks:
-            return
-        for rules, result in self._chain_results(direction, packet):
-            rule = result.translation or result.unsupported
-            if rule is None or (action := rule.unknown_action) is None:
-                continue
-            if action.effect is not Effect.TRANSLATES or result.chain.hook != hook:
-                continue
-            if result.translation is None and not rule.unknown_matches:
-                continue  # NAT skips an untracked packet.
-            yield action, replace(rules.explain(rule.line), passes=False if result.translation else None)
+        for rules, result in self._chain_results(direction, packet) if hook in self._nat_hooks else ():
+            for effect in translations([result], hook):
+                return _explain_translation(rules, effect)
+        return None
 
     def _chain_results(self, direction: Direction, packet: Packet) -> Iterator[tuple[Filter, ChainResult]]:
-        local = packet.destination if direction is Direction.IN else packet.source
-        own = (*(self._addresses or ()), ip_interface(local))
         for rules in self._filters:
-            context = FlowContext(sets=rules.sets, is_worst_case=False)
             with suppress(TooManyRulesError):  # ``decide`` reports such rules.
-                for result in rules.ruleset.local_results(direction, packet, own, context):
+                for result in host_results(rules.ruleset, packet, direction, self._context(rules)):
                     yield rules, result
+
+    def _context(self, rules: Filter) -> FlowContext:
+        return FlowContext(own=tuple(self._addresses or ()), sets=rules.sets, is_worst_case=False)
 
     @cached_property
     def _nat_hooks(self) -> set[str]:
@@ -200,39 +198,41 @@ class NodeFirewall:
     def _decide(self, direction: Direction, packet: Packet) -> Decision:
         if self._gaps:
             return Decision(None, self._gaps[0].reason, self._gaps[0].file, self._gaps[0].line)
-        decisions = [self._on_any_interface(rules, direction, packet) for rules in self._filters]
+        decisions = [
+            self._evaluate(rules, direction, self._variants(rules, direction, packet))
+            for rules in self._filters
+        ]
         dropped = [decision for decision in decisions if decision.passes is False]
         unknown = [decision for decision in decisions if decision.passes is None]
         return (*dropped, *unknown, Decision(True))[0]
 
-    def _on_any_interface(self, rules: Filter, direction: Direction, packet: Packet) -> Decision:
+    def _variants(self, rules: Filter, direction: Direction, packet: Packet) -> list[Packet]:
+        """Return a packet on each interface that it may use."""
         if packet.interface and (self._addresses is not None or packet.interface != INTERFACE):
-            return self._evaluate(rules, direction, packet)
-        named = matched_interfaces_and_sources(rules.ruleset, packet.version, direction, packet.protocol)[0]
-        names = [name.removesuffix("*") for name in (_OTHER_INTERFACE, *named) if name not in {"", "*", "lo"}]
-        decisions = [self._evaluate(rules, direction, replace(packet, interface=name)) for name in names]
-        if len({decision.passes for decision in decisions}) == 1:
-            return decisions[0]
-        cause = next(decision for decision in decisions if not decision.passes)
-        return replace(
-            cause, passes=None, reason=f"{cause.reason} on some interfaces, and the interface is unknown"
-        )
+            return [packet]
+        return list(on_possible_interfaces(rules.ruleset, packet, direction).values())
 
-    def _evaluate(self, rules: Filter, direction: Direction, packet: Packet) -> Decision:
-        local = packet.destination if direction is Direction.IN else packet.source
-        own = (*(self._addresses or ()), ip_interface(local))
+    def _evaluate(self, rules: Filter, direction: Direction, variants: Sequence[Packet]) -> Decision:
+        context = self._context(rules)
         try:
-            verdict = rules.ruleset.evaluate(direction, packet, own, rules.sets)
+            drops = packet_drops([host_results(rules.ruleset, each, direction, context) for each in variants])
         except TooManyRulesError:
             return replace(rules.explain(1), passes=None, reason="the rules are too many to evaluate")
-        if verdict.rule is None:
+        if not drops:
             return Decision(True)
-        decision = rules.explain(verdict.rule.line)
-        if verdict.passes:
-            return replace(
-                decision, passes=None, reason=f"{decision.reason}, depending on an unknown condition"
-            )
-        return rules.doubt or decision
+        extent, result, rule = drops[0]
+        decision = rules.explain(rule.line)
+        if result.passes is None:
+            reason = f"{decision.reason}, depending on an unknown condition"
+        elif extent is Extent.UNKNOWN:
+            reason = f"{decision.reason} on some interfaces, and the interface is unknown"
+        else:
+            return rules.doubt or decision
+        return replace(decision, passes=None, reason=reason)
+
+
+def _explain_translation(rules: Filter, effect: RuleEffect) -> Decision:
+    return replace(rules.explain(effect.rule.line), passes=None if effect.extent is Extent.UNKNOWN else False)
 
 
 def removal_commands(old: NodeFirewall, new: NodeFirewall) -> tuple[LinuxCommand, ...]:

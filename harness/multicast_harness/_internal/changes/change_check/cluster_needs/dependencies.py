@@ -32,8 +32,8 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import Card
-from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, exact_verdict
-from multicast_harness._internal.net.protocols.firewall.packet import IGMP, Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.outcomes import Extent, FlowContext, exact_verdict
+from multicast_harness._internal.net.protocols.firewall.packet import IGMP, TCP, Direction, Packet, State
 from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, UnsupportedRuleError
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.port_index import member_vlans
@@ -89,6 +89,8 @@ class LineDependencies:
                 findings.setdefault(key, finding)
             for switch_vlan, finding in self._untested_vlans(state):
                 findings.setdefault(switch_vlan, finding)
+            for host_rule, finding in self._untested_limits(state):
+                findings.setdefault(host_rule, finding)
         faults = returning_faults(self._old, self._new, self._sites, self._trace)
         lost_rules = rules_lost_in_reload(*self._sites[:2]) if len(self._sites) > 1 else ()
         for file, number, reason in (*faults, *lost_rules):
@@ -125,6 +127,24 @@ class LineDependencies:
                 for device, line in self._lines_at(state, hop):
                     if line.is_failover:
                         yield device, line, f"{lost} loses its link"
+
+    def _untested_limits(self, state: SiteState) -> Iterator[tuple[tuple[str, str], Unverified]]:
+        """Yield each firewall rule that limits the rate or the size of traffic that is new to its host."""
+        limiting = {}
+        for name in state.hosts:
+            firewall = state.firewall(name)
+            if firewall is not None and firewall.may_drop_partly:
+                limiting[name] = firewall
+        for crossing in self._proven.new_crossings(state).cards if limiting else ():
+            name = crossing.hop.card.host
+            for packet in crossing.packets if name in limiting else ():
+                direction = Direction.OUT if state.hosts[name].find(packet.source) else Direction.IN
+                sustained = replace(_after_handshake(packet), interface=crossing.hop.layers[0])
+                for extent, rule in limiting[name].partial_drops(direction, sustained):
+                    share = "large" if extent is Extent.LARGE else "some"
+                    reason = f"this rule of {name} can drop {share} packets, and {crossing.describe()}"
+                    finding = Unverified(file=rule.file, line=rule.line, reason=reason, needs_input=True)
+                    yield (name, rule.reason), finding
 
     def _untested_vlans(self, state: SiteState) -> Iterator[tuple[_SwitchVlan, Unverified]]:
         """Yield each VLAN that a switch must carry for the first time, although its file does not create it.
@@ -252,6 +272,12 @@ def _may_select(line: IgnoredLine, packets: Sequence[Packet]) -> bool:
     # The reverse-path filter and the replies look up a route from the destination of a packet.
     addresses = {end for packet in packets for end in (packet.source, packet.destination)}
     return not line.sources or any(address in network for address in addresses for network in line.sources)
+
+
+def _after_handshake(packet: Packet) -> Packet:
+    """Return a later packet of a flow. A limit on new connections does not affect a flow with replies."""
+    is_symmetric = packet.source_port == packet.destination_port and not packet.destination.is_multicast
+    return replace(packet, state=State.ESTABLISHED) if packet.protocol == TCP or is_symmetric else packet
 
 
 def _as_igmp(packet: Packet) -> Packet:

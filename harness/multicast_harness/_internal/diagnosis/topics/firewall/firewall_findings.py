@@ -29,13 +29,14 @@ from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import UdpSocket
 from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.traffic import COROSYNC_PORT, QNETD_PORT
+from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, State, is_established
 from ..hosts.host_paths import Health, cluster_paths
 from ..hosts.host_state import host_states
 from ..vrrp.state import has_one_master
 from .firewall_advice import advise, format_remedy
 from .flows import DEFAULT_FLOWS, HostFlow, Purpose, discovery_flows, host_flows
-from .host_firewall import Drop, Extent, HostFirewalls, host_firewalls
+from .host_firewall import Drop, HostFirewalls, host_firewalls
 
 BRIDGE_FILTERS = {"bridge-nf-call-iptables": 4, "bridge-nf-call-ip6tables": 6}
 _CONTAINER_BRIDGE = re.compile(r"docker\d|br-[0-9a-f]{12}$|podman\d|cni|fwbr")

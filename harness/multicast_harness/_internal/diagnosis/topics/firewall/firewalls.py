@@ -26,12 +26,12 @@ from multicast_harness._internal.facts import (
 )
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.firewall import FirewallRules
-from multicast_harness._internal.net.protocols.firewall.outcomes import TooManyRulesError
+from multicast_harness._internal.net.protocols.firewall.outcomes import Extent, TooManyRulesError
 from multicast_harness._internal.net.protocols.probes.program import Cast
 from multicast_harness._internal.site.flows import FlowOrigin
 from ..hosts.endpoints import flow_endpoints
 from .flows import DEFAULT_FLOWS, HostFlow, cluster_interfaces
-from .host_firewall import MAX_CANDIDATES, Drop, Extent, host_firewalls
+from .host_firewall import MAX_CANDIDATES, Drop, host_firewalls
 
 _INTERNAL_NETWORKS = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16")
 """The ranges from which a switch usually borrows its querier address if it has none in the VLAN."""

@@ -5,14 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from enum import Enum, auto
 from ipaddress import (
     IPv4Address,
     IPv4Network,
     IPv6Address,
     IPv6Network,
     ip_address,
-    ip_interface,
     summarize_address_range,
 )
 from itertools import product
@@ -27,15 +25,22 @@ from multicast_harness._internal.facts.firewall import (
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.names import PROTOCOLS
 from multicast_harness._internal.net.protocols.firewall.outcomes import (
+    LARGE_SIZE,
     ChainResult,
+    Extent,
     FlowContext,
     IpSet,
+    RuleEffect,
     TooManyRulesError,
-    chain_results,
+    flow_drops,
+    host_results,
     matched_interfaces_and_sources,
+    on_possible_interfaces,
+    packet_drops,
+    source_translation,
 )
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import FirewallRule, Ruleset, modified_fields
+from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, modified_fields
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.firewall import PORT_FIELDS, Table, tested_ranges
@@ -43,27 +48,12 @@ from .flows import EPHEMERAL_PORT, HostFlow, Purpose
 
 _Network = IPv4Network | IPv6Network
 
-_LARGE = 1400
-"""The size of a full message, in bytes."""
 MAX_CANDIDATES = 16
 """The maximum number of interfaces or networks to try when a flow's interface or source is unknown."""
 _NEIGHBOURS = {4: ("10.0.0.2", "192.168.0.2", "172.16.0.2", "198.51.100.2"), 6: ("fd00::2", "2001:db8::2")}
 _OWN_ADDRESSES = {4: "10.0.0.3", 6: "fd00::3"}
 _ENTRY_CHAINS = {"firewalld": ("INPUT_ZONES",), "ufw": ("ufw-", "ufw6-")}
 """The prefixes of the chains through which each front end receives incoming packets."""
-
-
-class Extent(Enum):
-    """How much of a flow a firewall drops."""
-
-    ALL = auto()
-    LARGE = auto()
-    SOME = auto()
-    """A rate limit or a random match drops some packets."""
-    TRANSLATED = auto()
-    """The packets pass, but NAT changes their source address, so the peers reject them."""
-    UNKNOWN = auto()
-    """The result depends on something that the input does not show."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -109,7 +99,6 @@ class HostFirewalls:
         self._owners = {id(chain): pair for pair in self._tables for chain in pair[1].chains.values()}
         self._context = FlowContext(sets={fact.name: IpSet(fact.entries) for fact in sets})
         self._rules = [rule for _, table in self._tables for rule in table.parsed_rules()]
-        self._tests_length = any(any(tested_ranges(rule, Field.LENGTH)) for rule in self._rules)
 
     def uses_all_of(self, fact: FirewallRules) -> bool:
         """Return whether no other listing replaces a table of the given listing."""
@@ -141,7 +130,7 @@ class HostFirewalls:
 
     def certainly_accepts(self, flow: HostFlow) -> bool:
         """Return whether all packets of a flow pass, without reaching a rule that cannot be evaluated."""
-        if self._tests_length or any(table.parsed is None for _, table in self._tables):
+        if self._ruleset.tests_length or any(table.parsed is None for _, table in self._tables):
             return False
         try:
             by_origin = self._evaluate(flow, self._context)
@@ -153,21 +142,14 @@ class HostFirewalls:
         return bool(by_origin)
 
     def _severest_drop(self, flow: HostFlow, context: FlowContext) -> Drop | None:
-        small = self._evaluate(flow, context)
-        large = worst = small
-        if flow.destination_port and self._tests_length:
-            large = self._evaluate(replace(flow, size=_LARGE), context)
-        if any(result.limit for results in small.values() for result in results):
-            worst = self._evaluate(flow, replace(context, is_worst_case=True))
-        for extent, by_origin in ((Extent.ALL, small), (Extent.LARGE, large), (Extent.SOME, worst)):
-            drops = [self._first_drop(flow, results, extent) for results in by_origin.values()]
-            if drops and all(drop and drop.extent is extent for drop in drops):
-                return drops[0]
-        translations = [self._translation(flow, results) for results in small.values()]
-        if translations and all(translations):
-            return translations[0]
-        unsure = next(filter(None, (self._first_drop(flow, results) for results in small.values())), None)
-        return unsure and replace(unsure, extent=Extent.UNKNOWN)
+        packets = list(_packets(self._ruleset, flow).values())
+        if len(packets) > MAX_CANDIDATES:
+            self._evaluate(flow, context)  # This raises an error if too few origins can be tried.
+        routed = replace(context, routed_to=flow.routed_to)
+        drop = self._first_drop(flow, flow_drops(self._ruleset, packets, _direction(flow), routed))
+        if drop is None or drop.extent is Extent.UNKNOWN:
+            return self._translation(flow, context) or drop
+        return drop
 
     def drops_by_origin(
         self, flow: HostFlow, listing: FirewallRules | None = None
@@ -179,7 +161,7 @@ class HostFirewalls:
         found = {}
         for origin, results in self._evaluate(flow, self._context).items():
             own = [r for r in results if listing is None or self._owners[id(r.chain)][0] is listing]
-            drop = self._first_drop(flow, own)
+            drop = self._first_drop(flow, packet_drops([own]))
             drops = None if drop and drop.extent is Extent.UNKNOWN else drop is not None
             found[replace(origin, drops=drops)] = drop
         return found
@@ -188,7 +170,8 @@ class HostFirewalls:
         """Yield every base chain that drops small or large packets of a flow if all rate limits apply."""
         has_legacy = any(table.is_legacy for _, table in self._tables)
         context = replace(self._context, is_worst_case=True)
-        for size in (flow.size, _LARGE) if flow.port else (flow.size,):
+        packets = _packets(self._ruleset, flow)
+        for size in (flow.size, LARGE_SIZE) if flow.port else (flow.size,):
             with suppress(TooManyRulesError):
                 for origin, results in self._evaluate(replace(flow, size=size), context).items():
                     for result in results:
@@ -198,52 +181,42 @@ class HostFirewalls:
                                 firewall=fact,
                                 result=result,
                                 rule=table.rules[result.drop.line - 1].shown or result.drop.text,
-                                interface=flow.interface or _sample_interface(origin.interface),
+                                interface=packets[origin].interface,
                                 back_end="-legacy" if table.is_legacy else "-nft" if has_legacy else "",
                             )
 
     def _evaluate(self, flow: HostFlow, context: FlowContext) -> dict[Origin, list[ChainResult]]:
         found = {}
-        for origin, packet in _packets(self._ruleset, flow):
-            own = packet.source if flow.is_outgoing else packet.destination
-            addresses = () if own.is_multicast or context.is_bridged else (ip_interface(own),)
-            found[origin] = chain_results(
-                self._ruleset,
-                packet,
-                _direction(flow),
-                replace(context, own=addresses, routed_to=flow.routed_to),
-            )
+        routed = replace(context, routed_to=flow.routed_to)
+        for origin, packet in _packets(self._ruleset, flow).items():
+            found[origin] = host_results(self._ruleset, packet, _direction(flow), routed)
         tried = max(len({origin.interface for origin in found}), len({origin.network for origin in found}))
         outcomes = {any(result.drop for result in results) for results in found.values()}
         if tried > MAX_CANDIDATES and len(outcomes) == 1:
             raise TooManyRulesError  # An interface or network that was not tried may have another outcome.
         return found
 
-    def _first_drop(
-        self, flow: HostFlow, results: Iterable[ChainResult], extent: Extent = Extent.ALL
-    ) -> Drop | None:
-        """Return the drop of one packet. It has the given extent if it is certain."""
-        drops = [
-            self._cite(flow, extent if result.passes is False else Extent.UNKNOWN, result, result.drop)
-            for result in results
-            if result.drop is not None
-        ]
+    def _first_drop(self, flow: HostFlow, effects: Iterable[RuleEffect]) -> Drop | None:
         # A rule whose counter is 0 may come after a chain that has already dropped the packets.
-        return min(drops, key=lambda drop: (drop.extent.value, drop.packets == 0), default=None)
+        drops = (self._cite(flow, effect) for effect in effects)
+        return min(drops, key=lambda drop: drop.packets == 0, default=None)
 
-    def _translation(self, flow: HostFlow, results: Iterable[ChainResult]) -> Drop | None:
+    def _translation(self, flow: HostFlow, context: FlowContext) -> Drop | None:
         """Return the NAT rule that gives corosync's packets a fixed source other than the configured one."""
-        is_ring = flow.purpose is Purpose.CLUSTER and flow.is_outgoing and bool(flow.source)
-        for result in results if is_ring else ():
-            if result.translation and (action := result.translation.unknown_action):
-                if action.replaces_source(flow.source):
-                    return self._cite(flow, Extent.TRANSLATED, result, result.translation)
-                break
-        return None
+        if not (flow.purpose is Purpose.CLUSTER and flow.is_outgoing and flow.source):
+            return None
+        effects = []
+        for results in self._evaluate(flow, context).values():
+            effect = source_translation(results, flow.source)
+            if effect is None or effect.extent is Extent.UNKNOWN:
+                return None
+            effects.append(effect)
+        return self._first_drop(flow, effects)
 
-    def _cite(self, flow: HostFlow, extent: Extent, result: ChainResult, rule: FirewallRule) -> Drop:
+    def _cite(self, flow: HostFlow, effect: RuleEffect) -> Drop:
+        extent, result, rule = effect
         fact, table = self._owners[id(result.chain)]
-        cited = result.limit if extent is Extent.SOME and result.limit else rule
+        cited = effect.cause
         listed = table.rules[cited.line - 1]
         return Drop(
             flow=flow,
@@ -286,42 +259,38 @@ def _direction(flow: HostFlow) -> Direction:
     return Direction.OUT if flow.is_outgoing else Direction.IN
 
 
-def _sample_interface(pattern: str) -> str:
-    return pattern.replace("*", "0") or "other0"
+def _packets(ruleset: Ruleset, flow: HostFlow) -> dict[Origin, Packet]:
+    """Return packets of a flow, trying the ruleset's values for an unknown interface or source.
 
-
-def _packets(ruleset: Ruleset, flow: HostFlow) -> Iterator[tuple[Origin, Packet]]:
-    """Yield packets of a flow, trying the ruleset's values for an unknown interface or source.
-
-    Each packet comes with the interface pattern and the network that it represents.
+    Each key has the interface pattern and the network that its packet represents.
     """
-    protocol = PROTOCOLS.get(flow.protocol) or int(flow.protocol)
-    names, ranges = (
-        ((), ())
-        if flow.interface and flow.source
-        else matched_interfaces_and_sources(ruleset, flow.version, _direction(flow), protocol)
+    protocol, direction = PROTOCOLS.get(flow.protocol) or int(flow.protocol), _direction(flow)
+    ranges = (
+        () if flow.source else matched_interfaces_and_sources(ruleset, flow.version, direction, protocol)[1]
     )
-    patterns = [] if flow.interface else [name for name in names if name not in {"", "lo", "*"}]
     usual_ttl = 1 if flow.purpose is Purpose.GROUP else 255 if flow.destination_port is None else 64
     destination = ip_address(flow.destination or _OWN_ADDRESSES[flow.version])
-    for pattern, (network, source) in product(
-        ["", *patterns[:MAX_CANDIDATES]], _sources(flow, ranges).items()
-    ):
+    sample = Packet(
+        protocol=protocol,
+        source=destination,
+        destination=destination,
+        source_port=flow.source_port,
+        destination_port=flow.destination_port,
+        message_type=flow.message_type,
+        hop_by_hop=flow.protocol == "58" and flow.purpose is Purpose.GROUP,
+        hops=flow.ttl or usual_ttl,
+        size=flow.size,
+        interface=flow.interface,
+        state=flow.state,
+    )
+    samples = {"": sample} if flow.interface else on_possible_interfaces(ruleset, sample, direction)
+    patterns = list(samples)[: MAX_CANDIDATES + 1]
+    packets = {}
+    for pattern, (network, source) in product(patterns, _sources(flow, ranges).items()):
         if source.version == destination.version:
-            packet = Packet(
-                protocol=protocol,
-                source=source,
-                destination=destination,
-                source_port=flow.source_port,
-                destination_port=flow.destination_port,
-                message_type=flow.message_type,
-                hop_by_hop=flow.protocol == "58" and flow.purpose is Purpose.GROUP,
-                hops=flow.ttl or usual_ttl,
-                size=flow.size,
-                interface=flow.interface or _sample_interface(pattern),
-                state=flow.state,
-            )
-            yield Origin(drops=None, interface=pattern, network=network), packet
+            origin = Origin(drops=None, interface=pattern, network=network)
+            packets[origin] = replace(samples[pattern], source=source)
+    return packets
 
 
 def _sources(flow: HostFlow, ranges: Iterable[tuple[int, int]]) -> dict[str, Address]:

@@ -18,8 +18,9 @@ from multicast_harness._internal.facts import Pinged
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.facts.traffic import VrrpNoAccept
+from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
 from ..firewall.flows import HostFlow, Purpose
-from ..firewall.host_firewall import Drop, Extent, host_firewalls
+from ..firewall.host_firewall import Drop, host_firewalls
 from .state import VirtualAddresses
 
 _ECHO_REQUESTS = {4: ("1", 8), 6: ("58", 128)}

@@ -7,8 +7,11 @@ rejects rules that it cannot evaluate.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+from ipaddress import IPv4Address, IPv6Address, ip_interface
+from typing import NamedTuple
 
 from .conditions import Field, NameCondition, RangeCondition, simple_conditions
 from .packet import ICMPV6, IGMP, UDP, Direction, Packet
@@ -28,22 +31,59 @@ from .rules import (
 
 __all__ = [
     "BRIDGED_HOOKS",
+    "LARGE_SIZE",
     "MASQUERADE",
     "MAX_RULES",
     "ChainResult",
+    "Extent",
     "FlowContext",
     "IpSet",
     "PacketOutcome",
+    "RuleEffect",
     "TooManyRulesError",
     "chain_results",
     "exact_verdict",
+    "flow_drops",
+    "host_results",
     "matched_interfaces_and_sources",
+    "on_possible_interfaces",
     "outcome",
+    "packet_drops",
+    "source_translation",
+    "translations",
 ]
 
 _PROTOCOLS = (IGMP, UDP, ICMPV6)
 MASQUERADE = frozenset({"masquerade", "-j MASQUERADE"})
 BRIDGED_HOOKS = ("prerouting", "forward", "postrouting")
+LARGE_SIZE = 1400
+"""The size of a full message, in bytes."""
+
+
+class Extent(Enum):
+    """How much of a flow a firewall drops."""
+
+    ALL = auto()
+    LARGE = auto()
+    SOME = auto()
+    """A rate limit or a random match drops some packets."""
+    TRANSLATED = auto()
+    """The packets pass, but NAT changes their source address, so the peers reject them."""
+    UNKNOWN = auto()
+    """The result depends on something that the input does not show."""
+
+
+class RuleEffect(NamedTuple):
+    """A rule that drops or translates packets, and the result of its base chain."""
+
+    extent: Extent
+    result: ChainResult
+    rule: FirewallRule
+
+    @property
+    def cause(self) -> FirewallRule:
+        """The rule to cite. A rate limit often leaves the dropping to a later rule."""
+        return self.result.limit if self.extent is Extent.SOME and self.result.limit else self.rule
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -60,10 +100,110 @@ class PacketOutcome:
 def outcome(ruleset: Ruleset, packet: Packet, direction: Direction = Direction.IN) -> PacketOutcome:
     """Evaluate an incoming or outgoing packet against a firewall ruleset. Raises TooManyRulesError."""
     results = chain_results(ruleset, packet, direction, FlowContext())
-    for result in sorted(results, key=lambda result: result.passes is None):
-        if result.drop is not None:
-            return PacketOutcome(passes=result.passes, by=result.drop.text)
+    if drops := packet_drops([results]):
+        return PacketOutcome(passes=drops[0].result.passes, by=drops[0].rule.text)
     return PacketOutcome(passes=True)
+
+
+def flow_drops(
+    ruleset: Ruleset, packets: Sequence[Packet], direction: Direction, context: FlowContext
+) -> list[RuleEffect]:
+    """Return the rules with the most severe effect on a flow, including its large packets and its rate.
+
+    ``packets`` has a small packet for each interface and source that the flow may have. The result is empty
+    if the whole flow passes. Raises TooManyRulesError.
+    """
+
+    def evaluate(variants: Iterable[Packet], *, is_worst_case: bool = False) -> list[list[ChainResult]]:
+        load = replace(context, is_worst_case=is_worst_case)
+        return [host_results(ruleset, packet, direction, load) for packet in variants]
+
+    small = evaluate(packets)
+    trials = {Extent.ALL: small}
+    if ruleset.tests_length and all(packet.destination_port for packet in packets):
+        trials[Extent.LARGE] = evaluate(replace(packet, size=LARGE_SIZE) for packet in packets)
+    if any(result.limit for results in small for result in results):
+        trials[Extent.SOME] = evaluate(packets, is_worst_case=True)
+    for extent, alternatives in trials.items():
+        drops = packet_drops(alternatives)
+        if drops and drops[0].extent is Extent.ALL:
+            return [drop._replace(extent=extent) for drop in drops]
+    return packet_drops(small)
+
+
+def packet_drops(alternatives: Sequence[Sequence[ChainResult]]) -> list[RuleEffect]:
+    """Return the rules that drop a packet, given its results for each possible interface and source.
+
+    The extent is unknown unless the packet is certainly dropped in every alternative.
+    """
+    certain = [[result for result in results if result.passes is False] for results in alternatives]
+    extent = Extent.ALL if all(certain) else Extent.UNKNOWN
+    for dropping, results in zip(certain, alternatives, strict=True):
+        if drops := [
+            RuleEffect(extent, result, result.drop) for result in dropping or results if result.drop
+        ]:
+            return drops
+    return []
+
+
+def translations(results: Iterable[ChainResult], hook: str) -> Iterator[RuleEffect]:
+    """Yield the NAT rules of a hook that match the first packet of a flow, or may match it."""
+    for result in results:
+        rule = result.translation or result.unsupported
+        if rule is None or rule.effect is not Effect.TRANSLATES or result.chain.hook != hook:
+            continue
+        if result.translation is not None:
+            yield RuleEffect(Extent.TRANSLATED, result, rule)
+        elif rule.unknown_matches:  # Otherwise, the packet is untracked, and NAT skips it.
+            yield RuleEffect(Extent.UNKNOWN, result, rule)
+
+
+def source_translation(
+    results: Iterable[ChainResult],
+    source: str,
+    masquerade_sources: Collection[IPv4Address | IPv6Address] = (),
+) -> RuleEffect | None:
+    """Return the rule that replaces or may replace the source of an outgoing flow, or None.
+
+    Masquerading selects one of the ``masquerade_sources``.
+    """
+    for effect in translations(results, "postrouting"):
+        action = effect.rule.unknown_action
+        assert action is not None
+        if action.name in MASQUERADE:
+            replacements = {str(address) != source for address in masquerade_sources}
+        elif action.source:
+            replacements = {action.replaces_source(source)}
+        else:
+            replacements = {True, False}
+        if True in replacements:
+            return effect if all(replacements) else effect._replace(extent=Extent.UNKNOWN)
+        if effect.extent is Extent.TRANSLATED:
+            break
+    return None
+
+
+def on_possible_interfaces(ruleset: Ruleset, packet: Packet, direction: Direction) -> dict[str, Packet]:
+    """Return a packet on each interface that the rules distinguish, except lo, by the pattern of its name.
+
+    The first pattern is empty, and stands for all other interfaces.
+    """
+    patterns, _ = matched_interfaces_and_sources(ruleset, packet.version, direction, packet.protocol)
+    packets = {"": replace(packet, interface="other0")}
+    for pattern in patterns:
+        if pattern not in {"", "lo", "*"}:
+            packets[pattern] = replace(packet, interface=pattern.replace("*", "0"))
+    return packets
+
+
+def host_results(
+    ruleset: Ruleset, packet: Packet, direction: Direction, context: FlowContext
+) -> list[ChainResult]:
+    """Like ``chain_results``, but the host also has the address at its own end of the packet."""
+    local = packet.destination if direction is Direction.IN else packet.source
+    if not (local.is_multicast or context.is_bridged):
+        context = replace(context, own=(*context.own, ip_interface(local)))
+    return chain_results(ruleset, packet, direction, context)
 
 
 def chain_results(

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from ipaddress import ip_address
 from typing import assert_never
 
@@ -318,13 +318,28 @@ class Ruleset:
     @property
     def has_rate_limit(self) -> bool:
         """Whether any rule that does more than log or count depends on the rate of packets."""
+        return MatchKind.RATE in self._tested_properties
+
+    @property
+    def tests_length(self) -> bool:
+        """Whether any such rule depends on the length of a packet."""
+        return Field.LENGTH in self._tested_properties
+
+    @property
+    def may_drop_partly(self) -> bool:
+        """Whether the rules may drop some packets of a flow, and accept others."""
+        return self.has_rate_limit or self.tests_length or MatchKind.RANDOM in self._tested_properties
+
+    @cached_property
+    def _tested_properties(self) -> set[Field | MatchKind]:
+        tested: set[Field | MatchKind] = set()
         for chains in self._tables:
             for chain in chains.values():
                 for rule in chain.rules:
-                    is_limited = any(match.kind is MatchKind.RATE for match in rule.unknown_matches)
-                    if is_limited and rule.action is not Action.NOTHING:
-                        return True
-        return False
+                    if rule.action is not Action.NOTHING:
+                        tested.update(match.kind for match in rule.unknown_matches)
+                        tested.update(condition.field for condition in simple_conditions(rule.conditions))
+        return tested
 
     def evaluate(
         self,
