@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from ipaddress import ip_interface, ip_network
-from itertools import pairwise
+from ipaddress import ip_interface
 from typing import NamedTuple
 
 from multicast_harness._internal.ingest.configs.linux.bonds import bond_mode
@@ -12,6 +11,12 @@ from multicast_harness._internal.site.attachments import FrameTracer
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, Port
 from multicast_harness._internal.site.host_settings.defaults import KERNEL_DEFAULTS
 from multicast_harness._internal.site.host_settings.interfaces import bond_options, bridge_options
+from multicast_harness._internal.site.scripts.kernel_commands import (
+    KernelCommand,
+    Subject,
+    Verb,
+    parse_kernel_command,
+)
 from multicast_harness._internal.site.vlan_ranges import vlans
 from multicast_harness._internal.text import join_names
 from .files import NoPatchError
@@ -111,18 +116,15 @@ def inherited_mtu(device: Device, name: str) -> int:
 def link_options(commands: Iterable[Argv]) -> Settings:
     """Return the values that some ``ip link`` commands give to the known options."""
     values: Settings = {}
-    for argv in commands:
-        options = dict(pairwise(argv)) if tuple(argv[:2]) == ("ip", "link") else {}
-        if "nomaster" in argv:
-            options["master"] = ""
-        if options.get("type") not in {None, "bond", "bridge", "vlan"}:
+    for command in map(parse_kernel_command, commands):
+        options = {"type": command.kind, **command.options, **command.settings}
+        if command.subject is not Subject.LINK or options["type"] not in {"", "bond", "bridge", "vlan"}:
             continue
         for option in filter(options.__contains__, _LINK_OPTIONS):
             value = options[option]
             if option == "mode" and bond_mode(value) != "lacp":
                 value = bond_mode(value)
-            # In "ip link set", the keyword before the name of the interface is optional.
-            name = options.get("name") or options.get("dev") or argv[3]
+            name = options.get("name") or command.interface or command.arguments[0]
             values[Key(name, option)] = value
     return values
 
@@ -133,50 +135,39 @@ def wanted_settings(commands: Sequence[Argv], undo: Sequence[Argv]) -> Settings:
     before = link_options(undo)
     # If an interface has to be created again, the commands and their undo both restore its other settings.
     for argv in (argv for argv in commands if argv not in undo):
-        words = [word for word in argv if word != "-6"]
+        command = parse_kernel_command(argv)
+        presence = "" if command.verb is Verb.DELETE else PRESENT
         if options := link_options([argv]):
             wanted |= {key: value for key, value in options.items() if before.get(key) != value}
-            wanted |= _new_vlan_parent(words, before)
-        elif words[:2] == ["ip", "address"] and words[2] in {"add", "del"}:
-            key = Key(dict(pairwise(words))["dev"], "address", str(ip_interface(words[3])))
-            wanted[key] = PRESENT if words[2] == "add" else ""
-        elif words[:2] == ["ip", "route"] and "table" not in words:
-            wanted |= _route(words, is_ipv6="-6" in argv)
-        elif words[:3] == ["bridge", "vlan", "add"]:
-            wanted |= _bridge_vlans(words)
-        elif not _only_prepares(words):
+            wanted |= _new_vlan_parent(command, before)
+        elif command.subject is Subject.ADDRESS and command.action in {"add", "delete"}:
+            wanted[Key(command.interface, "address", str(ip_interface(command.target)))] = presence
+        elif command.subject is Subject.ROUTE and "table" not in command.options:
+            next_hop = command.options.get("via") or command.interface
+            wanted[Key("", "route", f"{command.network} {next_hop}")] = presence
+        elif command.subject is Subject.VLAN and command.verb is Verb.ADD:
+            wanted |= _bridge_vlans(command)
+        elif not _only_prepares(command):
             raise NoPatchError(f"no file setting is known for `{' '.join(argv)}`")
     return wanted
 
 
-def _new_vlan_parent(words: Argv, before: Settings) -> Settings:
+def _new_vlan_parent(command: KernelCommand, before: Settings) -> Settings:
     """Return the parent of a VLAN interface that did not exist before."""
-    options = dict(pairwise(words[2:]))
+    options = command.options
     if options.get("type") != "vlan" or "link" not in options or Key(options["name"], "id") in before:
         return {}
     return {Key(options["name"], "parent"): options["link"]}
 
 
-def _only_prepares(words: Argv) -> bool:
+def _only_prepares(command: KernelCommand) -> bool:
     """Return whether a command changes nothing that a file would specify."""
-    changes_state = tuple(words[:3]) == ("ip", "link", "set") and words[-1] in {"up", "down"}
-    return changes_state or "promote_secondaries" in words[-1]
+    return "admin" in command.settings or command.target.endswith("/promote_secondaries")
 
 
-def _route(words: Argv, *, is_ipv6: bool) -> Settings:
-    options = dict(pairwise(words))
-    default = "::/0" if is_ipv6 else "0.0.0.0/0"
-    # The destination follows the type of the route, if there is one.
-    destination = next(word for word in words[3:] if word == "default" or not word.isalpha())
-    network = ip_network(default if destination == "default" else destination, strict=False)
-    key = Key("", "route", f"{network} {options.get('via') or options.get('dev', '')}")
-    return {key: "" if words[2] == "del" else PRESENT}
-
-
-def _bridge_vlans(words: Argv) -> Settings:
-    options = dict(pairwise(words))
-    if "self" in words:  # The network tools add the VLAN of each VLAN interface to its bridge.
+def _bridge_vlans(command: KernelCommand) -> Settings:
+    if "self" in command.arguments:  # The network tools add the VLAN of each VLAN interface to its bridge.
         return {}
-    if "pvid" in words:
-        return {Key(options["dev"], "pvid"): options["vid"]}
-    return {Key(options["dev"], "vid", str(vlan)): PRESENT for vlan in vlans(options["vid"]) or ()}
+    if "pvid" in command.arguments:
+        return {Key(command.interface, "pvid"): command.target}
+    return {Key(command.interface, "vid", str(vlan)): PRESENT for vlan in vlans(command.target) or ()}

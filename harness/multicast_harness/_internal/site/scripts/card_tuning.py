@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 _TUNING_OPTION = re.compile(r"-[ACGLX]|--(?:pause|coalesce|rxfh|set-(?:ring|channels|rxfh-indir|eee))")
 _OFFLOAD = re.compile(
-    r"[rt]x|sg|tso|ufo|gso|gro|lro|rxhash|rx-[gl]ro[\w-]*|[\w-]*(?:checksum|segmentation|scatter)[\w-]*"
+    r"[rt]x(?:vlan)?|sg|tso|ufo|gso|gro|lro|rxhash|rx-[gl]ro[\w-]*|[\w-]*(?:checksum|segmentation|scatter)[\w-]*"
 )
 """Matches the features that only move work to the card. Other features can filter or loop frames."""
 
@@ -18,10 +18,11 @@ def tunes_card(words: Sequence[str]) -> bool:
         return False
     match words[1:]:
         case ["-K" | "--features" | "--offload", _, *settings]:
-            return all(_OFFLOAD.fullmatch(feature) for feature in settings[::2])
+            is_valid = len(settings) % 2 == 0 and set(settings[1::2]) <= {"on", "off"}
+            return is_valid and all(_OFFLOAD.fullmatch(feature) for feature in settings[::2])
         case ["-s" | "--change", _, *settings]:
             return set(settings[::2]) <= {"wol", "msglvl"}
-        case [option, *_]:
+        case [option, _, _, *_]:
             return _TUNING_OPTION.fullmatch(option) is not None
         case _:
             return False

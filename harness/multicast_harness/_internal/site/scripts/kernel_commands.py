@@ -13,6 +13,7 @@ from itertools import pairwise
 
 from ..linux_commands import sysctl_path
 from ..openings import ChainAddress
+from .card_tuning import tunes_card
 from .shell_lines import QUIET, SHELLS, TEE, split_commands
 
 
@@ -69,7 +70,7 @@ _FRONT_ENDS = frozenset({"ufw", "firewall-cmd", "ipset", "netfilter-persistent"}
 _KEYWORDS = frozenset({"if", "elif", "else", "while", "until", "do", "then", "!"})
 _WITHOUT_EFFECT = re.compile(
     r"true|false|:|exit|return|set|sleep|logger|echo|printf|test|\[\[?|fi|for|done|grep|cat|date|touch|mkdir"
-    r"|ethtool|modprobe|resolvconf|resolvectl"
+    r"|modprobe|resolvconf|resolvectl"
 )
 _ASSIGNMENT = re.compile(r"\w+=.*")
 _SUBSTITUTION = re.compile(r"`|\$\(")
@@ -78,7 +79,6 @@ _PORT_FILES = {"unicast_flood": "flood", "broadcast_flood": "bcast_flood"}
 _TUNING = re.compile(r"txqueuelen|txqlen|tx_queue_len|alias|queues/.*")
 _SYNONYMS = {
     "lookup": "table",
-    "gw": "via",
     **dict.fromkeys(("pref", "preference", "prio", "order"), "priority"),
 }
 _IDENTITY = {
@@ -87,6 +87,14 @@ _IDENTITY = {
     Subject.FILTER: ("dev", "priority"),
 }
 """The options that distinguish two entries if both commands specify them. The default is the interface."""
+_NEUTRAL_OPTIONS = frozenset({"-4", "-6", "-net", "-host"})
+_ROUTE_FLAGS = _ROUTE_TYPES | {"to", "onlink", "nexthop"}
+_ROUTE_KEYWORDS = re.compile(
+    r"via|dev|src|metric|priority|preference|pref|table|vrf|proto(?:col)?|scope|weight|mtu|advmss|window"
+    r"|init[cr]wnd|rto_min|quickack|congctl|realms?"
+)
+_NET_TOOLS_WORDS = {"gw": "via", "gateway": "via", "mss": "advmss", "via": "gw"}
+"""The keywords of ip-route(8) for those of route(8). Each tool rejects the other's word for a gateway."""
 _BOOLEANS = {"on": "1", "off": "0"}
 
 
@@ -109,6 +117,12 @@ class KernelCommand:
     options: Mapping[str, str] = field(default_factory=dict, compare=False)
     settings: Mapping[str, str] = field(default_factory=dict, compare=False)
     chain: ChainAddress | None = None
+    action: str = ""
+    """The full name of the verb of ip, bridge, tc or route, such as "replace"."""
+    kind_settings: tuple[str, ...] = ()
+    """The keys of the ``settings`` that follow the type of a link."""
+    ignored: tuple[str, ...] = ()
+    """The options, overridden link settings and unknown route arguments, whose effect no field describes."""
 
     def __str__(self) -> str:
         return shlex.join(self.argv)
@@ -122,6 +136,12 @@ class KernelCommand:
     def table(self) -> str:
         """The table of a route or a routing rule."""
         return self.options.get("table", "main")
+
+    @property
+    def gateways(self) -> list[str]:
+        """The next hops of a route."""
+        words = [word for word in self.arguments if word not in {"inet", "inet6"}]
+        return [value for key, value in pairwise(words) if key == "via"]
 
     @property
     def network(self) -> IPv4Network | IPv6Network | None:
@@ -239,8 +259,8 @@ def parse_kernel_command(words: Sequence[str]) -> KernelCommand:
         command = replace(command, subject=Subject.FIREWALL, verb=Verb.LOAD)
     elif program == "sysctl" and len(assignments := list(_sysctls(words[1:]))) == 1:
         command = assignments[0]
-    elif program == "ethtool" and not {"-s", "--change", "-N", "-U"}.isdisjoint(words):
-        command = replace(command, subject=Subject.LINK)  # It changes the speed, or filters frames.
+    elif program == "ethtool":
+        command = _ethtool(command)
     elif _WITHOUT_EFFECT.fullmatch(program):
         command = _redirection(command) if ">" in words[:-1] else replace(command, subject=Subject.NONE)
     else:
@@ -287,12 +307,31 @@ def _redirection(command: KernelCommand) -> KernelCommand:
     return command if "$" in path else replace(command, subject=Subject.NONE)
 
 
+def _ethtool(command: KernelCommand) -> KernelCommand:
+    """Parse a query, some tuning, or a command that may change the speed of a card or filter its frames."""
+    _, *words = command.argv
+    if len(words) == 1 or tunes_card(command.argv):
+        return replace(command, subject=Subject.NONE)
+    options = {"dev": words[1]} if words and words[0].startswith("-") else {}
+    return replace(command, subject=Subject.LINK, options=options)
+
+
+def _action(word: str) -> str:
+    return next((name for name in _VERBS if word and name.startswith(word)), "")
+
+
 def _verb(word: str) -> Verb:
-    return next((verb for name, verb in _VERBS.items() if word and name.startswith(word)), Verb.OTHER)
+    return _VERBS.get(_action(word), Verb.OTHER)
+
+
+def _without_options(command: KernelCommand) -> tuple[KernelCommand, list[str]]:
+    """Return a command that lists its options as ignored, and its other words."""
+    ignored = tuple(word for word in command.argv if word.startswith("-") and word not in _NEUTRAL_OPTIONS)
+    return replace(command, ignored=ignored), [word for word in command.argv if word and word[0] != "-"]
 
 
 def _iproute(command: KernelCommand) -> KernelCommand:
-    tool, *words = (word for word in command.argv if word and not word.startswith("-"))
+    command, (tool, *words) = _without_options(command)
     if len(words) < 3:
         return command
     name = {"neighbor": "neighbour", "class": "qdisc"}.get(words[0], words[0])
@@ -301,10 +340,10 @@ def _iproute(command: KernelCommand) -> KernelCommand:
         return replace(command, subject=Subject.NONE)
     if subject is Subject.LINK and "set".startswith(words[1]):
         return _link(command, words[2:])
-    return _entry(command, subject, _verb(words[1]), words[2:])
+    return _entry(command, subject, words[1], words[2:])
 
 
-def _entry(command: KernelCommand, subject: Subject, verb: Verb, words: Sequence[str]) -> KernelCommand:
+def _entry(command: KernelCommand, subject: Subject, verb: str, words: Sequence[str]) -> KernelCommand:
     options = {_SYNONYMS.get(key, key): value for key, value in pairwise(words)}
     kind = target = ""
     if subject in {Subject.ROUTE, Subject.RULE}:
@@ -317,46 +356,80 @@ def _entry(command: KernelCommand, subject: Subject, verb: Verb, words: Sequence
         target = words[0].lower()
     elif subject is Subject.VLAN:
         target = options.get("vid", "")
+    elif subject is Subject.ROUTE:
+        target, unknown = _route_destination(words)
+        command = replace(command, ignored=(*command.ignored, *unknown))
     else:
         target = next((word for word in words if _network(word, ())), "")
-    return replace(
-        command, subject=subject, verb=verb, target=target, kind=kind, options=options, arguments=tuple(words)
-    )
+    command = replace(command, subject=subject, verb=_verb(verb), action=_action(verb))
+    return replace(command, target=target, kind=kind, options=options, arguments=tuple(words))
+
+
+def _route_destination(words: Sequence[str]) -> tuple[str, list[str]]:
+    """Return the destination among the arguments of a route, and the unknown arguments."""
+    destination, unknown = "", []
+    remaining = (word for word in words if word not in {"inet", "inet6", "lock"})
+    for word in remaining:
+        is_keyword_with_value = _ROUTE_KEYWORDS.fullmatch(word) and next(remaining, "")
+        if not destination and _network(word, ()):
+            destination = word
+        elif not is_keyword_with_value and word not in _ROUTE_FLAGS:
+            unknown.append(word)
+    return destination, unknown
 
 
 def _link(command: KernelCommand, words: Sequence[str]) -> KernelCommand:
     """Parse ``[dev] NAME`` and the settings that follow. The setting ``admin`` is up or down."""
     remaining = iter(words[1:] if words[0] == "dev" else words)
-    name, settings = next(remaining, ""), {}
-    for key in remaining:
-        if key in {"up", "down"}:
-            settings["admin"] = key
-        elif key == "nomaster":
-            settings["master"] = ""
+    name, ignored, kind_settings = next(remaining, ""), list(command.ignored), []
+    settings: dict[str, str] = {}
+    for word in remaining:
+        if word in {"up", "down"}:
+            key, value = "admin", word
+        elif word == "nomaster":
+            key, value = "master", ""
         else:
-            settings[key] = next(remaining, "")
+            key, value = word, next(remaining, "")
+        if key in settings:
+            ignored.append(settings[key])
+        if "type" in settings:
+            kind_settings.append(key)
+        settings[key] = value
     kind = settings.pop("type", "bridge_slave" if command.argv[0] == "bridge" else "")
     subject = Subject.NONE if all(map(_TUNING.fullmatch, settings)) else Subject.LINK
-    return replace(
-        command, subject=subject, verb=Verb.ADD, kind=kind, options={"dev": name}, settings=settings
-    )
+    command = replace(command, subject=subject, verb=Verb.ADD, action="set", kind=kind, options={"dev": name})
+    return replace(command, settings=settings, kind_settings=tuple(kind_settings), ignored=tuple(ignored))
 
 
 def _net_tools(command: KernelCommand) -> KernelCommand:
-    match [word for word in command.argv if not word.startswith("-")]:
+    command, positional = _without_options(command)
+    match positional:
         case ["arp", *words] if "-s" in command.argv or "-d" in command.argv:
-            return _entry(
-                command, Subject.NEIGHBOUR, Verb.ADD if "-s" in command.argv else Verb.DELETE, words
-            )
+            return _entry(command, Subject.NEIGHBOUR, "add" if "-s" in command.argv else "delete", words)
         case ["route", verb, target, *words]:
-            if mask := dict(pairwise(words)).get("netmask"):
-                target += f"/{mask}"
-            kind = ["unreachable"] if "reject" in words else []
-            return _entry(command, Subject.ROUTE, _verb(verb), [*kind, target, *words])
+            return _entry(command, Subject.ROUTE, verb, _as_iproute(target, words))
         case ["ifconfig", name, "mtu" | "txqueuelen" | "up" | "down" as key, *words]:
             return _link(command, [name, key, *words])
+        case ["ifconfig", name, *_]:
+            return replace(command, options={"dev": name})
         case _:
             return command
+
+
+def _as_iproute(target: str, words: list[str]) -> list[str]:
+    """Translate the destination and the other arguments of route(8) to those of ip-route(8)."""
+    arguments = []
+    remaining = iter(words)
+    for word in remaining:
+        if word == "reject":
+            arguments.append("unreachable")
+        elif (value := next(remaining, None)) is None:
+            arguments += ["dev", word]  # The last argument needs no keyword.
+        elif word == "netmask":
+            target += f"/{value}"
+        else:
+            arguments += [_NET_TOOLS_WORDS.get(word, word), value]
+    return [target, *arguments]
 
 
 def _loading(command: KernelCommand) -> KernelCommand:

@@ -14,6 +14,11 @@ from itertools import pairwise
 
 from multicast_harness._internal.secrets import HIDDEN
 from multicast_harness._internal.site.devices import Settings, StaticGroup, Tunnel, state
+from multicast_harness._internal.site.scripts.kernel_commands import (
+    KernelCommand,
+    Subject,
+    parse_kernel_command,
+)
 from multicast_harness._internal.site.scripts.shell_lines import CONDITIONAL, QUIET, TEE, split_commands
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_port_setting, parse_unsigned
@@ -21,22 +26,14 @@ from .decisions import harmless_if, used_if
 from .links import PEER_PORT, Host, Kind, Link
 from .ovs_settings import parse_vsctl_command
 from .shared_rules import bridge_option, mac_address, route
-from .static_routes import DEFAULT, add_command_route
+from .static_routes import add_command_route
 
 _HARMLESS = re.compile(
     r"(?:true|:|exit 0|sleep [\d.]+s?|(?:logger|echo|printf)(?: [^>`$]*)?|modprobe (?:8021q|bonding|bridge)"
     r"|(?:resolvconf|resolvectl)(?: [^>`$]*)?"
-    r"|(?:echo 1 > /proc/sys/net/ipv4/ip_forward|sysctl(?: -[qw]+)* net\.ipv4\.ip_forward=1)"
-    r"|ethtool (?:-[GCL] [\w.-]+(?: [\w-]+ \w+)+|-s [\w.-]+ wol \w+"
-    r"|(?:-K|--offload) [\w.-]+(?: (?:tso|gso|gro|lro|ufo|sg|tx|rx) (?:on|off))+))"
+    r"|(?:echo 1 > /proc/sys/net/ipv4/ip_forward|sysctl(?: -[qw]+)* net\.ipv4\.ip_forward=1))"
 )
-"""Matches the shell commands that do not affect cluster traffic.
-
-These commands pause, print messages, configure DNS or unicast forwarding, or tune a network card's queues and
-offloads.
-"""
-_BARE_WORDS = frozenset({"up", "down", "nomaster"})
-"""The keywords of ``ip link set`` and ``ifconfig`` that take no value."""
+"""Matches the shell commands that only pause, print messages, or configure DNS or unicast forwarding."""
 _HIDDEN_MESSAGE = re.compile(rf'(echo|printf|logger) "{HIDDEN}"$')
 """Matches a command whose message ``mcast collect`` has removed."""
 _KINDS = {"bridge": Kind.BRIDGE, "vlan": Kind.VLAN, "vxlan": Kind.VXLAN}
@@ -71,6 +68,9 @@ def _command(host: Host, words: Sequence[str]) -> LineStatus:
         )
     if _EXPANSION.search(" ".join(rest)) and program != "ovs-vsctl":
         return _unknown(host)
+    if program in {"ip", "ifconfig", "route", "ethtool", "tc"}:
+        command = parse_kernel_command(words)
+        return worst_status((_apply(host, command), harmless_if(not command.ignored)))
     return _PROGRAMS[program](host, rest) if program in _PROGRAMS else _unknown(host)
 
 
@@ -95,33 +95,6 @@ def _brctl(host: Host, words: Sequence[str]) -> LineStatus:
             return LineStatus.USED
         case [("stp" | "setfd" | "sethello" | "setmaxage" | "setageing") as what, bridge, value]:
             return bridge_option(host, host.link(bridge), what.removeprefix("set"), value)
-        case _:
-            return _unknown(host)
-
-
-def _ifconfig(host: Host, words: Sequence[str]) -> LineStatus:
-    return _link_set(host, words) if words else LineStatus.WITHOUT_INFLUENCE
-
-
-def _ethtool(host: Host, words: Sequence[str]) -> LineStatus:
-    return _on_interface(host, words[1]) if len(words) > 1 and words[0].startswith("-") else _unknown(host)
-
-
-def _tc(host: Host, words: Sequence[str]) -> LineStatus:
-    if words.count("dev") == 1 and words[-1] != "dev":
-        return _on_interface(host, words[words.index("dev") + 1])
-    return _unknown(host)
-
-
-def _route(host: Host, words: Sequence[str]) -> LineStatus:
-    """Parse the arguments of route(8): ``add [-net|-host] DESTINATION [netmask MASK] ...``."""
-    match [word for word in words if not word.startswith("-")]:
-        case ["add", destination, "netmask", mask, *more]:
-            add_command_route(host, f"{destination}/{mask}", more)
-            return route(host, f"{destination}/{mask}")
-        case ["add", destination, *more] if "netmask" not in more:
-            add_command_route(host, destination, more)
-            return route(host, destination)
         case _:
             return _unknown(host)
 
@@ -152,19 +125,27 @@ def _sysfs_write(host: Host, rest: Sequence[str]) -> bool:
 # --- iproute2 -----------------------------------------------------------------------------------------------
 
 
-def _ip(host: Host, words: Sequence[str]) -> LineStatus:
-    match _without_options(words):
-        case ["link" | "l", "set", *change] if change and "group" not in change[:1]:
-            return _link_set(host, change)
-        case ["addr" | "address" | "a", "add" | "replace", what, "dev", name, *more]:
-            host.add_address(host.link(name), what, needs_prefix=False)
-            return used_if(set(more[::2]) <= {"label", "brd", "broadcast"})
-        case ["link" | "l", "add", *new]:
-            return _link_add(host, new)
-        case ["route" | "ro" | "r", "add" | "replace", destination, *more]:
-            is_ipv6_default = destination == DEFAULT and "-6" in words
-            add_command_route(host, "::/0" if is_ipv6_default else destination, more)
-            return route(host, destination)
+def _apply(host: Host, command: KernelCommand) -> LineStatus:  # noqa: PLR0911  one return per kind of command
+    """Store the effect of a command on an interface, an address or a route."""
+    match command.subject, command.action:
+        case Subject.LINK | Subject.NONE, "set" if command.interface not in {"", "group"}:
+            return _link_set(host, command)
+        case Subject.LINK, "add":
+            return _link_add(host, command.arguments)
+        case Subject.ADDRESS, "add" | "replace" if command.interface:
+            address, *options = command.arguments
+            host.add_address(host.link(command.interface), address, needs_prefix=False)
+            return used_if(set(options[::2]) <= {"dev", "label", "brd", "broadcast"})
+        case Subject.ROUTE, "add" | "replace":
+            add_command_route(host, command)
+            is_ordinary = command.kind == "unicast" and not command.ignored
+            return route(host, command.target) if is_ordinary else _unknown(host)
+        case Subject.NONE, "" if command.argv[0] == "ethtool":
+            return LineStatus.WITHOUT_INFLUENCE
+        case _ if (
+            command.argv[0] not in {"ip", "route"} and command.interface and command.argv.count("dev") < 2
+        ):
+            return _on_interface(host, command.interface)
         case _:
             return _unknown(host)
 
@@ -194,7 +175,8 @@ def _link_add(host: Host, words: Sequence[str]) -> LineStatus:
     number = parse_unsigned(pairs.get("id", ""))
     if kind is Kind.BRIDGE:
         link.is_declared = True
-        return worst_status((used_if(len(names) == 1), _link_set(host, [name, *words[at:]])))
+        settings = parse_kernel_command(["ip", "link", "set", "dev", name, *words[at:]])
+        return worst_status((used_if(len(names) == 1), _link_set(host, settings)))
     if kind is Kind.VLAN:
         link.vlan = number
     else:
@@ -222,24 +204,13 @@ def _without_options(words: Sequence[str]) -> list[str]:
     return rest
 
 
-def _link_set(host: Host, words: Sequence[str]) -> LineStatus:
-    """Parse the arguments of ``ip link set``: ``[dev] NAME`` followed by key-value pairs.
-
-    Bridge settings come after ``type bridge``.
-    """
-    rest = list(words[1:] if words[0] == "dev" else words)
-    if not rest:
-        return _unknown(host)
-    link, of = host.link(rest[0]), ""
+def _link_set(host: Host, command: KernelCommand) -> LineStatus:
+    """Store the settings of ``ip link set`` or ``ifconfig``."""
+    link = host.link(command.interface)
     fates: list[LineStatus] = []
-    remaining = iter(rest[1:])
-    for key in remaining:
-        if key in _BARE_WORDS:
-            fates.append(harmless_if(key == "up"))
-        elif key == "type":
-            of = next(remaining, "")
-        else:
-            fates.append(_pair(host, link, of, key, next(remaining, "")))
+    for key, value in command.settings.items():
+        kind = command.kind if key in command.kind_settings else ""
+        fates.append(harmless_if(value == "up") if key == "admin" else _pair(host, link, kind, key, value))
     return worst_status(fates)
 
 
@@ -329,12 +300,7 @@ def _vlan_add(host: Host, words: Sequence[str]) -> bool:
 
 
 _PROGRAMS: dict[str, Callable[[Host, Sequence[str]], LineStatus]] = {
-    "ip": _ip,
     "bridge": _bridge,
     "brctl": _brctl,
-    "ifconfig": _ifconfig,
-    "ethtool": _ethtool,
-    "tc": _tc,
-    "route": _route,
     "ovs-vsctl": parse_vsctl_command,
 }

@@ -6,12 +6,12 @@ The functions do not decide the status of a line, because the simulation does no
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 from contextlib import suppress
 from ipaddress import ip_address, ip_network
 from itertools import pairwise
 
 from multicast_harness._internal.site.hosts import HostRoute
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
 from ..base.line_coverage import LineCoverage
 from .bridge_settings import parse_unsigned
 from .links import Host, Kind, Link
@@ -56,19 +56,19 @@ def add_route(
             host.device.routes.append(route)
 
 
-def add_command_route(host: Host, destination: str, options: Sequence[str]) -> None:
-    """Store a route from the arguments of ip-route(8) or route(8). Only the first next hop is used."""
-    words = [word for word in options if word not in {"inet", "inet6"}]
-    values = dict(reversed(list(pairwise(words))))
+def add_command_route(host: Host, command: KernelCommand) -> None:
+    """Store the route that a command adds. Only the first next hop is used."""
+    values = command.options
+    interfaces = (value for key, value in pairwise(command.arguments) if key == "dev")
     add_route(
         host,
-        destination,
-        values.get("via") or values.get("gw", ""),
-        values.get("dev", ""),
-        metric=values.get("metric") or values.get("preference", ""),
-        table=values.get("table") or values.get("vrf", ""),
-        kind="reject" if "reject" in words else "",
-        is_onlink="onlink" in words,
+        str(command.network) if "-6" in command.argv else command.target,
+        next(iter(command.gateways), ""),
+        next(interfaces, ""),
+        metric=values.get("metric") or values.get("priority", ""),
+        table=values.get("vrf", command.table),
+        kind=command.kind,
+        is_onlink="onlink" in command.arguments,
     )
 
 
