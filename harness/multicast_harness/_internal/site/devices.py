@@ -449,11 +449,13 @@ class Device(Groups):
     network: HostNetwork[HostInterface] = field(default_factory=HostNetwork, compare=False, repr=False)
     """The interfaces of a host, and how they are stacked."""
     routes: list[HostRoute] = field(default_factory=list, compare=False, repr=False)
-    """The static routes and default gateways of a host."""
+    """The static unicast routes and the default gateways in the main table of a host."""
+    other_routes: list[HostRoute] = field(default_factory=list, compare=False, repr=False)
+    """The routes of a host that have another type, or are in another table."""
     rule_sources: dict[int, list[str]] = field(default_factory=dict, compare=False, repr=False)
     """The source prefixes of a host's recorded routing rules, by line number. "" matches any source."""
     rejected: dict[int, tuple[str, int]] = field(default_factory=dict, compare=False, repr=False)
-    """The prefix that a recorded route or rule rejects, and the prefix length that overrides it, by line."""
+    """The prefix that a route or rule rejects, and the prefix length that overrides it, by line."""
     zones: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
     """The firewalld zones that the connection profiles of a host specify, by interface."""
     start_classes: dict[str, set[str]] = field(default_factory=dict, compare=False, repr=False)

@@ -105,7 +105,7 @@ class HostInterface:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HostRoute:
-    """A unicast route in a host's main table. The routes to the host's own subnets are implicit.
+    """A static route of a host. The routes to the host's own subnets are implicit.
 
     ``interface`` is empty if the route names no interface, and its gateway is in none of the host's subnets.
     If ``is_onlink`` is true, the route is usable even if its gateway is outside the subnets of its interface.
@@ -117,6 +117,13 @@ class HostRoute:
     metric: int = 0
     is_onlink: bool = False
     line: int = field(default=0, compare=False)
+    table: str = "main"
+    kind: str = "unicast"
+    """The type as in ip-route(8), or "unknown" if the files do not show what the route does."""
+    other_gateways: tuple[str, ...] = field(default=(), compare=False)
+    """The further next hops, and a gateway that is not an address. A route lookup does not use them."""
+    source: str = field(default="", compare=False)
+    """The preferred source address."""
 
 
 _I_co = TypeVar("_I_co", bound=HostInterface, covariant=True)

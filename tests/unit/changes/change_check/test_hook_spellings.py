@@ -1,7 +1,19 @@
 """The verdict for a hook depends on its effect, and not on its spelling."""
 
+from itertools import pairwise
+
 import pytest
+from multicast_harness import check_change
 from multicast_harness._internal.errors import ExitCode
+
+from support.sites.editing import sub
+
+ROUTES = (
+    "ip route add {}/24 via {} metric {}",
+    "route add -net {} netmask 255.255.255.0 gw {} metric {}",
+    "/sbin/ip -4 r replace to {}/24 via {} dev eno1 table main preference {}",
+    "route add -net {}/24 gw {} metric {} eno1",
+)
 
 
 def interfaces(*commands):
@@ -29,3 +41,57 @@ def interfaces(*commands):
 )
 def test_new_hook_passes_only_if_all_its_words_are_harmless(check_hosts, command, expected):
     assert check_hosts(interfaces(), interfaces(command)).exit_code is expected
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("old", "new"), list(pairwise((*ROUTES, ROUTES[0]))))
+@pytest.mark.parametrize("other_destination", ["10.7.0.0", "10.8.0.0"])
+def test_respelt_routes_pass_unless_they_exchange_their_gateways(check_hosts, old, new, other_destination):
+    def routes(spelling, first, second):
+        return interfaces(
+            spelling.format("10.7.0.0", first, 10), spelling.format(other_destination, second, 20)
+        )
+
+    before = routes(old, "10.0.0.1", "10.0.0.2")
+
+    assert check_hosts(before, routes(new, "10.0.0.1", "10.0.0.2")).exit_code is ExitCode.PASSED
+    assert check_hosts(before, routes(new, "10.0.0.2", "10.0.0.1")).exit_code is ExitCode.UNVERIFIED
+
+
+def test_netplan_routes_that_exchange_their_gateways_are_unverified(check_hosts):
+    text = (
+        "network:\n  version: 2\n  ethernets:\n    eno1:\n      addresses: [10.0.0.11/24]\n      routes:\n"
+        "        - to: default\n          via: 10.0.0.{}\n"
+        "        - to: 172.22.0.0/16\n          via: 10.0.0.{}\n"
+    )
+
+    report = check_hosts({"01.yaml": text.format(1, 5)}, {"01.yaml": text.format(5, 1)})
+
+    assert report.exit_code is ExitCode.UNVERIFIED
+
+
+@pytest.mark.parametrize(
+    "rest", ["nexthop via 10.0.0.1 nexthop via {}", "via 10.0.0.1 src {}", "via {} table 7"]
+)
+def test_changed_address_anywhere_in_a_route_is_unverified(check_hosts, rest):
+    text = interfaces(f"ip route add 10.7.0.0/24 {rest}")
+
+    assert check_hosts(text.format("10.0.0.2"), text.format("10.0.0.3")).exit_code is ExitCode.UNVERIFIED
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("hook", "expected"),
+    [
+        ("ip route add blackhole 10.51.50.12/32", ExitCode.FAILED),
+        ("route add -host 10.51.50.12 reject", ExitCode.FAILED),
+        ("ip route add blackhole 10.51.0.0/16", ExitCode.UNVERIFIED),
+        ("ip route add blackhole 10.51.50.12/32 table 7", ExitCode.UNVERIFIED),
+        ("test -e /drill && ip route add blackhole 10.51.50.12/32", ExitCode.UNVERIFIED),
+        ("ip route add blackhole 10.51.50.12\n\tpost-up ip route del 10.51.50.12", ExitCode.UNVERIFIED),
+    ],
+)
+def test_rejecting_route_fails_only_if_it_certainly_cuts_off_a_peer(edit_cluster, hook, expected):
+    edit = sub("pve1/etc/network/interfaces", r"(gateway .*\n)", rf"\1\tpost-up {hook}\n")
+
+    assert check_change(*edit_cluster(new=[edit])).exit_code is expected

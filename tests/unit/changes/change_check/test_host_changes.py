@@ -174,7 +174,7 @@ def test_removal_fails_at_its_line_and_names_the_loss(check_hosts, old, new, pla
         (*networkd(NETWORK, NETWORK + "[DHCPv4]\nUseGateway=no\n"), "withhold"),
         (*networkd(NETWORK, NETWORK + "[NetworkEmulator]\nLossRate=5%\n"), "its interface"),
         (*networkd(NETWORK + "DHCP=ipv6\n", NETWORK), "IPv6"),
-        (*networkd(NETWORK + ROUTE.format(50, 1), NETWORK + ROUTE.format(50, 1) + "Table=9\n"), "unusable"),
+        (*networkd(NETWORK + ROUTE.format(50, 1), NETWORK + ROUTE.format(50, 1) + "Table=9\n"), "changed"),
         (
             *networkd(
                 NETWORK + ROUTE.format(50, 1) + ROUTE.format(60, 2),
@@ -182,7 +182,7 @@ def test_removal_fails_at_its_line_and_names_the_loss(check_hosts, old, new, pla
             ),
             "route is removed or changed",
         ),
-        ({"a.yaml": NETPLAN + ROUTES}, {"a.yaml": NETPLAN + ROUTES + "          table: 9\n"}, "unusable"),
+        ({"a.yaml": NETPLAN + ROUTES}, {"a.yaml": NETPLAN + ROUTES + "          table: 9\n"}, "changed"),
         (PLAIN + FORWARDING, PLAIN, "may depend"),
         (PLAIN, PLAIN + "  ip-forward off\n", "withhold"),
         (HOST + SOURCE, HOST, "includes other files"),

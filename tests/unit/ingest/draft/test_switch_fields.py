@@ -182,7 +182,9 @@ NOT_DRAFTED = {
         "kernel": "only hosts have sysctls",
         "network": "only hosts have stacked interfaces",
         "mlag_domain": "tested with an MLAG pair",
-        **dict.fromkeys(("vlan_filters", "rule_sources", "rejected"), "only the needs use it"),
+        **dict.fromkeys(
+            ("vlan_filters", "rule_sources", "rejected", "other_routes"), "only the needs use it"
+        ),
         "stack_members": "a stack is one switch",
         "management": "tested with the selection of the VLAN",
         "lines": "label",

@@ -1,7 +1,6 @@
 """The files, activation commands and checks that a runbook prints for the network of a host."""
 
 import pytest
-from multicast_harness._internal.changes.change_check.hosts.routes import DEFAULT, route_terms
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.rollouts.procedures.instructions.kernel_checks import with_functions
 from multicast_harness._internal.rollouts.procedures.ordering.differences import network_differs
@@ -206,8 +205,8 @@ def test_profile_without_a_default_route_leaves_the_gateway_of_another_profile()
     routed = PROFILE.replace("/24", "/24,10.0.0.254")
     unrouted = PROFILE.replace("eno1", "eno2").replace("10.0.0", "10.1.0") + "never-default=true\n"
 
-    assert route_terms(read(routed + unrouted))[DEFAULT] == 1
-    assert route_terms(read(f"{routed}never-default=true\n"))[DEFAULT] == 0
+    assert len(read(routed + unrouted).device.routes) == 1
+    assert read(f"{routed}never-default=true\n").device.routes == []
 
 
 def test_included_file_of_a_pvereport_is_edited_in_its_own_place(tmp_path):

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import lru_cache
-from ipaddress import IPv4Interface, IPv6Interface, ip_interface
+from ipaddress import IPv4Address, IPv4Interface, IPv6Interface, ip_interface
+from itertools import zip_longest
 
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.configs.linux.static_routes import allows_remote_gateway
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.attachments import FrameTracer
+from multicast_harness._internal.site.hosts import HostRoute
 from .differences import HostDifference, Severity, Surroundings
-from .routes import DEFAULT, count_separated_routes, route_terms, routed_prefixes
 
 _InterfaceAddress = IPv4Interface | IPv6Interface
 
@@ -30,68 +32,68 @@ class AddressComparison:
 
     def route_differences(self) -> Iterator[HostDifference]:
         """Yield the most serious difference between the old and the new routes, if there is any."""
-        before, after = route_terms(self.old), route_terms(self.new)
-        if reason := self._describe_lost_route(before, after):
+        before, after = _routes(self.old), _routes(self.new)
+        # A changed line that is not understood has a finding of its own.
+        unparsed = {line.number for line, status, _ in self.old.ledger if status is LineStatus.NOT_UNDERSTOOD}
+        added = [new for new in after if not any(self._is_kept(old, new) for old in before)]
+        before = [route for route in before if route.line not in unparsed]
+        removed = [old for old in before if not any(self._is_kept(old, new) for new in after)]
+        if reason := self._describe_lost_route(removed, added):
             yield HostDifference(Severity.LOSS, interface="", subject="routes", reason=reason)
-        elif reason := self._describe_risky_route(before, after):
-            subject = "routes" if before - after else "second default route"
-            yield HostDifference(Severity.UNVERIFIED, interface="", subject=subject, reason=reason)
+        elif removed:
+            routes = ", ".join(sorted(map(_describe_route, removed)))
+            reason = f"a route is removed or changed ({routes}), so other subnets may be unreachable"
+            yield HostDifference(Severity.UNVERIFIED, interface="", subject="routes", reason=reason)
+        elif rival := self._new_preference(before, after):
+            reason = f"{self.site.host} may prefer the route {_describe_route(rival)} to the working one"
+            if rival in added and not rival.destination.prefixlen:
+                reason = f"{self.site.host} gets a second default route, which may replace the working one"
+            yield HostDifference(
+                Severity.UNVERIFIED, interface="", subject="second default route", reason=reason
+            )
 
-    def _describe_lost_route(self, before: Counter[str], after: Counter[str]) -> str:
+    def _is_kept(self, old: HostRoute, new: HostRoute) -> bool:
+        """Return whether two routes send the same traffic to the same routers, whatever their metrics."""
+        if (old.destination, old.table) != (new.destination, new.table):
+            return False
+        if (old.kind, old.other_gateways, old.source) != (new.kind, new.other_gateways, new.source):
+            return False
+        if old.gateway != new.gateway:
+            return self.site.is_same_router(str(old.gateway), str(new.gateway))
+        if old.interface == new.interface or (old.gateway and not old.gateway.is_link_local):
+            return True
+        # The interface is the next hop. It may be renamed, or hand its addresses to a bridge or a bond.
+        addresses = {address for name, address in self.old_addresses if name == old.interface}
+        return any((new.interface, address) in self.new_addresses for address in addresses)
+
+    def _new_preference(self, before: Sequence[HostRoute], after: Sequence[HostRoute]) -> HostRoute | None:
+        """Return a route that begins to have the lowest metric for a known destination, or None."""
+        preferred = _preferred(before)
+        for key, routes in _preferred(after).items():
+            # Among routes with the same metric, the order decides.
+            for old, new in zip_longest(preferred[key], routes) if key in preferred else ():
+                if new is not None and (old is None or not self._is_kept(old, new)):
+                    return new
+        return None
+
+    def _describe_lost_route(self, removed: Sequence[HostRoute], added: Sequence[HostRoute]) -> str:
         """Describe a lost default route or an unreachable gateway, or return an empty string."""
         uses_dhcp = any(address == "dhcp" for _, address in self.new_addresses)
         if uses_dhcp:
             return ""  # A DHCP server may supply the default route, and a subnet that contains the gateway.
-        if before[DEFAULT] and not after[DEFAULT]:
+        if _has_default(removed) and not _has_default(_routes(self.new)):
             return f"{self.site.host} loses its default route"
-        if gateway := self._unreachable_gateway(removed=before - after, added=after - before):
-            return f"the gateway {gateway} of {self.site.host} is not in any of its subnets"
+        if any(map(self._is_in_subnet, _ipv4_gateways(removed))) and not allows_remote_gateway(
+            self.new.ledger
+        ):
+            for gateway in _ipv4_gateways(added):
+                if not self._is_in_subnet(gateway):
+                    return f"the gateway {gateway} of {self.site.host} is not in any of its subnets"
         return ""
 
-    def _describe_risky_route(self, before: Counter[str], after: Counter[str]) -> str:
-        """Describe a removed route or a competing default route, or return an empty string."""
-        removed, added = before - after, after - before
-        if removed and not self._keeps_router(removed, added):
-            terms = ", ".join(sorted(removed))
-            return f"a route is removed or changed ({terms}), so other subnets may be unreachable"
-        gains_further_default = before[DEFAULT] > 0 and added[DEFAULT] > 0
-        if gains_further_default and self._may_compete(before, added):
-            return f"{self.site.host} gets a second default route, which may replace the working one"
-        return ""
-
-    def _keeps_router(self, removed: Counter[str], added: Counter[str]) -> bool:
-        """Return whether the only change is that the next hop becomes another address of the same switch."""
-        if len(removed) != 1 or len(added) != 1:
-            return False
-        (old_term,), (new_term,) = removed, added
-        old_destination, _, old_gateway = old_term.rpartition(" ")
-        new_destination, _, new_gateway = new_term.rpartition(" ")
-        return old_destination == new_destination and self.site.is_same_router(old_gateway, new_gateway)
-
-    def _may_compete(self, existing: Counter[str], added: Counter[str]) -> bool:
-        """Return whether new routes are in the address family of old ones, and may be preferred."""
-        had_metrics = count_separated_routes(self.old) > 0
-        has_metrics = count_separated_routes(self.new) > 0
-        # If the old routes had a metric or a table too, the new route may have the lower metric.
-        is_subordinate = has_metrics and not had_metrics
-        shares_family = not _families(existing).isdisjoint(_families(added))
-        return shares_family and not is_subordinate
-
-    def _unreachable_gateway(self, removed: Counter[str], added: Counter[str]) -> str:
-        """Return a new gateway outside the host's subnets that replaces one inside them, or else ""."""
-        if allows_remote_gateway(self.new.ledger):
-            return ""
-        if not any(self._is_in_subnet(gateway) for gateway in _ipv4_gateways(removed)):
-            return ""
-        for gateway in _ipv4_gateways(added):
-            if not self._is_in_subnet(gateway):
-                return gateway
-        return ""
-
-    def _is_in_subnet(self, gateway: str) -> bool:
-        ip = ip_interface(gateway).ip
+    def _is_in_subnet(self, gateway: IPv4Address) -> bool:
         addresses = [parse_interface_address(text) for _, text in self.new_addresses]
-        return any(ip in address.network for address in addresses if address is not None)
+        return any(gateway in address.network for address in addresses if address is not None)
 
     def conflicts(self, renamed: Mapping[str, str], tracer: FrameTracer) -> Iterator[HostDifference]:
         """Yield the new addresses that another device has, or whose subnet is already reachable.
@@ -100,10 +102,10 @@ class AddressComparison:
         """
         old_addresses = {address for _, address in self.old_addresses}
         # The gateways in the routes belong to other devices too. An address that the host had is its own.
-        taken = {*self.site.taken, *route_terms(self.new)}
+        taken = set(self.site.taken)
+        for route in _routes(self.new):
+            taken.update((str(route.gateway), *route.other_gateways))
         taken -= {without_prefix(address) for address in old_addresses}
-        # A YAML line can contain both a route and an address, which then looks like a routed prefix.
-        prefixes = sorted(set(routed_prefixes(self.old)) - old_addresses)
         unchanged = {(renamed.get(name, name), address) for name, address in self.old_addresses}
 
         for name, text in self.new_addresses:
@@ -115,7 +117,7 @@ class AddressComparison:
             if has_uplink and without_prefix(text) in taken:
                 reasons.append(f"another device has the address {address.ip}")
             if text not in old_addresses:
-                reasons += _diverted_routes(text, address, prefixes)
+                reasons += _diverted_routes(text, address, _routes(self.old))
             reasons += self._overlapping_subnets(name, text, address)
             for reason in reasons:
                 yield HostDifference(Severity.UNVERIFIED, interface=name, subject=text, reason=reason)
@@ -127,15 +129,11 @@ class AddressComparison:
                 yield f"{text} overlaps {other} on {owner}, so traffic may use the wrong interface"
 
 
-def _diverted_routes(text: str, address: _InterfaceAddress, prefixes: Sequence[str]) -> Iterator[str]:
+def _diverted_routes(text: str, address: _InterfaceAddress, routes: Sequence[HostRoute]) -> Iterator[str]:
     """Yield a reason for each routed prefix over which the subnet of a new address takes precedence."""
-    for prefix in prefixes:
-        parsed = parse_interface_address(prefix)
-        if parsed is None:
-            continue
-        route = parsed.network
-        if address.ip in route and route.prefixlen <= address.network.prefixlen:
-            yield f"the subnet of {text} takes traffic from the route to {route}"
+    for prefix in dict.fromkeys(route.destination for route in routes):
+        if address.ip in prefix and 0 < prefix.prefixlen <= address.network.prefixlen:
+            yield f"the subnet of {text} takes traffic from the route to {prefix}"
 
 
 def _overlaps(first: _InterfaceAddress, second: _InterfaceAddress | None) -> bool:
@@ -147,25 +145,34 @@ def _overlaps(first: _InterfaceAddress, second: _InterfaceAddress | None) -> boo
     return both_add_routes or first.ip == second.ip
 
 
-def _ipv4_gateways(terms: Counter[str]) -> Iterator[str]:
-    """Yield the IPv4 next hops among the terms of routes. IPv6 gateways are usually link-local."""
-    for term in terms:
-        _, _, last_word = term.rpartition(" ")
-        address = parse_interface_address(last_word)
-        is_prefix = "/" in last_word
-        if address is not None and address.version == 4 and not is_prefix:
-            yield last_word
+def _routes(host: Configuration) -> list[HostRoute]:
+    """Return the routes of all tables, except recorded IPv6 routes, which a router may have advertised."""
+    routes = (*host.device.routes, *host.device.other_routes)
+    return [route for route in routes if route.destination.version == 4 or host.platform is not RUNNING_STATE]
 
 
-def _families(terms: Counter[str]) -> set[int]:
-    """Return the IP versions of the addresses among the terms of routes."""
-    versions: set[int] = set()
-    for term in terms:
-        _, _, last_word = term.rpartition(" ")
-        address = parse_interface_address(last_word)
-        if address is not None:
-            versions.add(address.version)
-    return versions
+def _preferred(routes: Sequence[HostRoute]) -> dict[object, list[HostRoute]]:
+    """Return the routes with the lowest metric for each destination and table."""
+    preferred: dict[object, list[HostRoute]] = {}
+    for route in sorted(routes, key=lambda route: route.metric):
+        best = preferred.setdefault((route.destination, route.table), [])
+        if not best or best[0].metric == route.metric:
+            best.append(route)
+    return preferred
+
+
+def _has_default(routes: Sequence[HostRoute]) -> bool:
+    return any(route.destination.prefixlen == 0 for route in routes)
+
+
+def _describe_route(route: HostRoute) -> str:
+    destination = route.destination if route.destination.prefixlen else "default"
+    return f"{destination} via {route.gateway}" if route.gateway else str(destination)
+
+
+def _ipv4_gateways(routes: Sequence[HostRoute]) -> list[IPv4Address]:
+    """Return the IPv4 next hops of some routes. IPv6 gateways are usually link-local."""
+    return [route.gateway for route in routes if isinstance(route.gateway, IPv4Address)]
 
 
 @lru_cache(maxsize=4096)

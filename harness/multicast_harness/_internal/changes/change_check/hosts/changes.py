@@ -52,7 +52,6 @@ from .name_resolution import name_findings
 from .proxmox_firewall import proxmox_firewall_findings
 from .proxmox_inputs import Finding, proxmox_files
 from .proxmox_sdn import sdn_findings, vnet_vlans
-from .routes import route_terms
 from .setting_effects import REMEDIES
 from .state import HostComparison
 from .validation import changed_tool_doubts, new_invalid_options
@@ -300,11 +299,11 @@ class _HostChange:
     def _as_replaced_gateway(self, finding: Finding) -> Finding:
         """Mark a doubt about the routes if they keep everything but their gateways."""
         old, new = self._pair.old, self._pair.new
-        old_routes = [(route.destination, route.metric) for route in old.device.routes]
-        new_routes = [(route.destination, route.metric) for route in new.device.routes]
-        removed = {term.rpartition(" ")[2] for term in route_terms(old) - route_terms(new)}
-        gateways = {str(route.gateway) for route in old.device.routes}
-        if type(finding) is Unverified and old_routes == new_routes and removed <= gateways:
+        old_routes = [(route.destination, route.metric, route.source) for route in old.device.routes]
+        new_routes = [(route.destination, route.metric, route.source) for route in new.device.routes]
+        keeps_others = old.device.other_routes == new.device.other_routes
+        is_multipath = any(route.other_gateways for route in (*old.device.routes, *new.device.routes))
+        if type(finding) is Unverified and old_routes == new_routes and keeps_others and not is_multipath:
             return ReplacedGateway(**asdict(finding), host_file=new.ledger.source)
         return finding
 

@@ -54,7 +54,10 @@ def parse_command_line(host: Host, command: str, interface: str) -> LineStatus:
     text = TEE.sub("> ", QUIET.sub("", command))
     text = text.replace("${IFACE}", interface).replace("$IFACE", interface)
     text = text.replace('"', " ").replace("'", " ")
-    fate = worst_status([_command(host, words) for words in split_commands(text)])
+    commands = list(split_commands(text))
+    fate = worst_status([_command(host, words) for words in commands])
+    if len(commands) == 1:
+        host.plain_hooks[host.decision.line.number] = interface
     return _unknown(host) if fate is LineStatus.USED and CONDITIONAL.search(text) else fate
 
 

@@ -20,7 +20,7 @@ from .decisions import used_if
 from .links import Host, Kind, Link
 from .ovs_settings import parse_assignments, parse_vsctl_command
 from .shared_rules import bond_option, bridge_option, bridge_setting, mac_address, parse_vlan_list
-from .static_routes import DEFAULT, add_route
+from .static_routes import DEFAULT, UNKNOWN, add_route
 
 _NAME = re.compile(r"ifcfg-(?P<name>[\w.:@-]*[\w@])")
 _SETTING = re.compile(
@@ -175,14 +175,15 @@ class _Reader:
 
     def _add_gateway(self, link: Link, key: str, value: str) -> None:
         """Store the default route if a setting specifies a gateway."""
-        if key in {"GATEWAY", "GATEWAY0"}:
+        if key.rstrip("0123456789") == "GATEWAY":
             switch, metric = "DEFROUTE", self._says.get("IPV4_ROUTE_METRIC") or self._says.get("METRIC", "")
         elif key == "IPV6_DEFAULTGW":
             switch, metric = "IPV6_DEFROUTE", self._says.get("IPV6_ROUTE_METRIC", "")
         else:
             return
         if value and parse_boolean(self._says.get(switch, "")) is not False:
-            add_route(self._host, DEFAULT, value.partition("%")[0], link.name, metric=metric)
+            kind = UNKNOWN if key.removesuffix("0")[-1].isdecimal() else ""  # Not every tool reads GATEWAY1.
+            add_route(self._host, DEFAULT, value.partition("%")[0], link.name, metric=metric, kind=kind)
 
     def _lacks_declaration(self, link: Link) -> bool:
         """Return whether a file does not declare the role that other lines give its interface."""

@@ -123,7 +123,7 @@ def _add_gateways(host: Host, gateways: Sequence[tuple[Line, str, Stanza]]) -> N
     """
     for line, value, stanza in gateways:
         with host.parsing(line):
-            for gateway in value.split()[:1]:
+            if gateway := value.partition("#")[0].strip():
                 add_route(host, DEFAULT, gateway, stanza.link.name, metric=stanza.metric, is_onlink=True)
 
 

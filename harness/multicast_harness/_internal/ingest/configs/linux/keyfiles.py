@@ -41,7 +41,7 @@ _WITHOUT_ADDRESSES = frozenset({"disabled", "ignore", "link-local"})
 _REFERENCES = frozenset({"master", "controller", "parent"})
 _ADDRESS = re.compile(r"^address(?:es)?\d*$")
 _ROUTE = re.compile(r"routes?\d*")
-_ROUTE_OPTION = re.compile(r"\b(ip|nh|mt|table|type) ?= ?([^\s,]+)")
+_ROUTE_OPTION = re.compile(r"\b(ip|nh|mt|table|type|src) ?= ?([^\s,]+)")
 _NO_NAME = "cannot determine which interface this setting applies to"
 _VXLAN = {"id": "vni", "local": "local", "remote": "remote", "parent": "over"}
 _IGNORED = {row.keyword for row in BRIDGE_OPTIONS.values() if Tool.NETWORK_MANAGER in row.ignored_by}
@@ -265,6 +265,7 @@ def _add_routes(host: Host, link: Link, section: Section, key: str, value: str) 
                 table=options.get("table", table),
                 kind=options.get("type", ""),
                 is_onlink=True,
+                source=options.get("src", ""),
             )
 
 

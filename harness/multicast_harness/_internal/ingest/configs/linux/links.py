@@ -31,6 +31,7 @@ from multicast_harness._internal.site.devices import (
 )
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface, HostNetwork, HostRoute
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S
+from multicast_harness._internal.site.scripts.kernel_commands import REJECTING
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage, LineStatus
 from .decisions import MISSING_PREFIX, Decision
@@ -132,6 +133,8 @@ class Host:
     The limit is needed because one short line can expand to thousands of names.
     """
     decisions: dict[int, Decision] = field(default_factory=dict)
+    plain_hooks: dict[int, str] = field(default_factory=dict)
+    """The interface of each hook that consists of a single command, by line number."""
     _current: Decision | None = None
 
     @contextmanager
@@ -250,13 +253,40 @@ def finish(host: Host) -> None:
     _without_bridge(host)
     device.network = _network(host.links)
     device.tooling.hook_mtus = {link.name for link in host.links.values() if link.has_hook_mtu}
-    device.routes = list(dict.fromkeys(_main_routes(host)))
+    routes, device.routes = dict.fromkeys(_resolved_routes(host)), []
+    for route in routes:
+        is_ordinary = route.table == "main" and route.kind == "unicast"
+        (device.routes if is_ordinary else device.other_routes).append(route)
+    _add_rejections(host)
     _common(device.snooping, [bridge.snooping for bridge in device.bridges.values()])
     _common(device.querier, [bridge.querier for bridge in device.bridges.values()])
 
 
-def _main_routes(host: Host) -> Iterator[HostRoute]:
-    """Yield each route with the interface that leads to its gateway. The routes of a VRF are omitted."""
+def _add_rejections(host: Host) -> None:
+    """Store the prefixes that hooks certainly reject. An unknown command could remove or bypass a route."""
+    device = host.device
+    # Among the routes to one prefix, the result also depends on the order of the commands.
+    contested = {*host.networks, *(route.destination for route in device.routes)}
+    rejected = {}
+    for route in device.other_routes:
+        link = host.links.get(host.plain_hooks.get(route.line, ""))
+        is_valid = route.gateway is None and not route.interface
+        is_added = is_valid and link is not None and link.options.get("autostart", True)
+        if (
+            is_added
+            and route.kind in REJECTING
+            and route.table == "main"
+            and route.destination not in contested
+        ):
+            rejected[route.line] = str(route.destination), route.destination.prefixlen
+    for number, decision in host.decisions.items():
+        if decision.is_host_wide and decision.fate is LineStatus.NOT_UNDERSTOOD and number not in rejected:
+            return
+    device.rejected.update(rejected)
+
+
+def _resolved_routes(host: Host) -> Iterator[HostRoute]:
+    """Yield each route with the interface that leads to its gateway, and with the table of its VRF."""
     subnets: list[tuple[IPv4Network | IPv6Network, str]] = []
     for link in host.links.values() if host.device.routes else ():
         subnets += ((ip_interface(text).network, link.name) for text in link.addresses if "/" in text)
@@ -264,8 +294,8 @@ def _main_routes(host: Host) -> Iterator[HostRoute]:
     for route in host.device.routes:
         attached = (name for network, name in subnets if route.gateway and route.gateway in network)
         name = route.interface or next(attached, "")
-        if name not in host.links or not host.links[name].vrf:
-            yield replace(route, interface=name)
+        vrf = host.links[name].vrf if name in host.links else ""
+        yield replace(route, interface=name, table=vrf or route.table)
 
 
 def _network(declared: Mapping[str, Link]) -> HostNetwork[HostInterface]:

@@ -308,7 +308,10 @@ def _is_name_server_list(key: str, node: tree.Node) -> bool:
 def _add_route(host: Host, link: Link, values: dict[str, str]) -> None:
     to, via, metric, table, kind = (values.get(key, "") for key in ("to", "via", "metric", "table", "type"))
     is_onlink = bool(parse_boolean(values.get("on-link", "")))
-    add_route(host, to, via, link.name, metric=metric, table=table, kind=kind, is_onlink=is_onlink)
+    source = values.get("from", "")
+    add_route(
+        host, to, via, link.name, metric=metric, table=table, kind=kind, is_onlink=is_onlink, source=source
+    )
 
 
 def _renderer(host: Host, name: str) -> LineStatus:

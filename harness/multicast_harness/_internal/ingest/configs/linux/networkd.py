@@ -234,10 +234,18 @@ def _add_route(host: Host, name: str, section: Section, entry: Entry) -> None:
         add_route(host, DEFAULT, entry.value, name)
     elif section.name == "Route" and entry is section.entries[0]:
         destination, gateway = section.last("Destination") or DEFAULT, section.last("Gateway")
-        metric, table, kind = map(section.last, ("Metric", "Table", "Type"))
+        metric, table, kind, source = map(section.last, ("Metric", "Table", "Type", "PreferredSource"))
         is_onlink = bool(parse_boolean(section.last("GatewayOnLink") or section.last("GatewayOnlink")))
         add_route(
-            host, destination, gateway, name, metric=metric, table=table, kind=kind, is_onlink=is_onlink
+            host,
+            destination,
+            gateway,
+            name,
+            metric=metric,
+            table=table,
+            kind=kind,
+            is_onlink=is_onlink,
+            source=source,
         )
 
 

@@ -90,7 +90,7 @@ _RULES = (
         "this setting can make a route unusable",
         (
             r"Route\.(?:Type=(?!unicast)|Table=(?!main)|(?:Source|MTUBytes|NextHop|MultiPathRoute)=).*",
-            rf"(?:- )?(?:type: (?!unicast)|table: |mtu: ).*|{_HOOK}ip .* (?:table|mtu) .*",
+            rf"(?:- )?(?:type: (?!unicast)|table: |mtu: ).*|{_HOOK}ip .* (?:table (?!main(?: |$))|mtu ).*",
         ),
     ),
     Rule(

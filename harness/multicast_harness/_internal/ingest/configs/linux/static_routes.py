@@ -1,4 +1,4 @@
-"""Store the unicast routes that a host's files add to the main routing table.
+"""Store the routes that a host's files add.
 
 The functions do not decide the status of a line, because the simulation does not use routes.
 """
@@ -16,7 +16,7 @@ from ..base.line_coverage import LineCoverage
 from .bridge_settings import parse_unsigned
 from .links import Host, Kind, Link
 
-DEFAULT = "default"
+DEFAULT, UNKNOWN = "default", "unknown"
 _MAIN_TABLE = frozenset({"", "0", "254", "main"})
 _NETWORK_MANAGER_METRICS = {Kind.BOND: 300, Kind.VLAN: 400, Kind.BRIDGE: 425, Kind.VXLAN: 500}
 _ETHERNET_METRIC = 100
@@ -26,7 +26,7 @@ _ON_LINK = re.compile(
 _GATEWAY_SETTING = re.compile(r"(?:gateway[46]?|via)[ \t:=]+(?P<address>\S+)", re.IGNORECASE)
 
 
-def add_route(
+def add_route(  # noqa: PLR0913  one parameter per attribute
     host: Host,
     destination: str,
     gateway: str,
@@ -36,14 +36,22 @@ def add_route(
     table: str = "",
     kind: str = "",
     is_onlink: bool = False,
+    source: str = "",
 ) -> None:
-    """Store the route of the current line, unless it is invalid, not unicast or in another table."""
-    if table not in _MAIN_TABLE or kind not in {"", "unicast"}:
-        return
+    """Store the route of the current line, unless its destination is invalid or is a multicast prefix.
+
+    ``gateway`` may list several next hops, separated by spaces.
+    """
+    if destination == DEFAULT:
+        destination = "::/0" if ":" in gateway else "0.0.0.0/0"
+    next_hop, other_gateways = None, gateway.split()
+    if other_gateways:
+        try:
+            next_hop = ip_address(other_gateways[0])
+            del other_gateways[0]
+        except ValueError:
+            kind = UNKNOWN
     with suppress(ValueError):
-        next_hop = ip_address(gateway) if gateway else None
-        if destination == DEFAULT:
-            destination = "::/0" if ":" in gateway else "0.0.0.0/0"
         route = HostRoute(
             destination=ip_network(destination, strict=False),
             gateway=None if next_hop is None or next_hop.is_unspecified else next_hop,
@@ -51,24 +59,29 @@ def add_route(
             metric=parse_unsigned(metric) or 0,
             is_onlink=is_onlink,
             line=host.decision.line.number,
+            table="main" if table in _MAIN_TABLE else table,
+            kind=kind or "unicast",
+            other_gateways=tuple(other_gateways),
+            source=source,
         )
         if not route.destination.is_multicast:
             host.device.routes.append(route)
 
 
 def add_command_route(host: Host, command: KernelCommand) -> None:
-    """Store the route that a command adds. Only the first next hop is used."""
+    """Store the route that a command adds."""
     values = command.options
     interfaces = (value for key, value in pairwise(command.arguments) if key == "dev")
     add_route(
         host,
         str(command.network) if "-6" in command.argv else command.target,
-        next(iter(command.gateways), ""),
+        " ".join(command.gateways),
         next(interfaces, ""),
         metric=values.get("metric") or values.get("priority", ""),
         table=values.get("vrf", command.table),
         kind=command.kind,
         is_onlink="onlink" in command.arguments,
+        source=values.get("src", ""),
     )
 
 

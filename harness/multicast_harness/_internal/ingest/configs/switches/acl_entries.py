@@ -207,6 +207,17 @@ def _add_entry(platform: str, found: AccessList, setting: Setting, text: str) ->
     found.last = max(found.last, sequence)
 
 
+def strictest_entries(rule: Sequence[str]) -> list[AclEntry]:
+    """Parse a Cisco rule. If it is not supported, the entries deny more or permit less than the rule."""
+    words = deque(word for word in rule if word not in _LOGGING)
+    try:
+        entries = _entry(words, "cisco-ios")
+    except (ValueError, IndexError, KeyError):
+        protocol = _PROTOCOLS.get("".join(rule[1:2]), "")
+        return [AclEntry(action="deny", protocol=protocol)] if rule[0] == "deny" else []
+    return entries if rule[0] == "deny" or (rule[0] == "permit" and not words) else []
+
+
 def _widened_permit(entries: list[AclEntry], rest: Sequence[str]) -> list[AclEntry]:
     """Return a substitute for a permit entry that ends with unsupported tokens, such as an ICMP type."""
     if not entries:

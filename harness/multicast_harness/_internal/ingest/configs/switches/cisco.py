@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from functools import cache
 
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.site.devices import (
@@ -164,6 +165,7 @@ def _check_access_lists(device: Device, found: Sequence[Statement], ledger: Line
     Scenarios cannot model these access lists.
     """
     lists = access_lists(found)
+    dropped_by = cache(lambda name: dropped_protocol(lists[name]))
     for statement in found:
         if statement.begins("interface") and statement.rest in device.ports:
             for child in statement.children:
@@ -173,7 +175,7 @@ def _check_access_lists(device: Device, found: Sequence[Statement], ledger: Line
                     if name not in lists:
                         note = f"access list {name} is not defined in the input and may drop multicast"
                         ledger.mark_not_understood(child.line, note)
-                    elif protocol := dropped_protocol(lists[name]):
+                    elif protocol := dropped_by(name):
                         ledger.mark_not_understood(child.line, f"the access list {name} may drop {protocol}")
                     else:
                         ledger.assess(child.line, Impact.ON_CHANGE, "access lists are not modelled")
