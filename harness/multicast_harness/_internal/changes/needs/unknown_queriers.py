@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
+from multicast_harness._internal.ingest.draft.guesses import trunks_to_possible_queriers
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.draft.vlan_selection import configured_vlans
 from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
-from multicast_harness._internal.ingest.site_network.queriers import trunks_to_possible_queriers
 from multicast_harness._internal.site.port_index import PortIndex
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.text import join_names

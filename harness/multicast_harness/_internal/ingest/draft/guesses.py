@@ -5,7 +5,7 @@ The guesses cover the VLAN, the links between devices, and devices that have no 
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from ipaddress import IPv4Network
 from itertools import islice
 
@@ -13,16 +13,18 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.site.descriptions import BULK_TRAFFIC, INTERFACE, Certainty
 from multicast_harness._internal.site.names import match_device_name, mentions
 from multicast_harness._internal.site.neighbours import Neighbour, unclaimed_sources
+from multicast_harness._internal.site.port_index import PortIndex
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 from ..configs.base.line_coverage import LineStatus
 from ..configs.linux.running_state import RUNNING_STATE
 from ..configs.read import Configuration
-from ..site_network.queriers import trunks_to_possible_queriers
 from .attachment_points import AttachmentPoint, interface_names, vlan_mismatch_warning
 from .bonds import bond
 from .hosts.uplinks import is_host
 from .model import DraftNode
+from .port_usage import Interface, trunks_to_unknown_devices
 from .progress import DraftProgress
+from .switches.settings import vlan_settings
 from .vlan import VlanChoice
 
 
@@ -258,3 +260,19 @@ def _in_file(
     lines = (line for line, fate, _ in configuration.ledger if fate is LineStatus.USED)
     number = next((line.number for line in lines if any(mentions(line.text, name) for name in names)), 0)
     return code.assumption(file=configuration.ledger.source, line=number, reason=reason)
+
+
+def trunks_to_possible_queriers(
+    index: PortIndex, vlans: Collection[int], known: Iterable[tuple[str, str]]
+) -> Iterator[tuple[str, str]]:
+    """Yield the trunks that carry some VLANs to an unknown device, unless a switch is their querier.
+
+    ``known`` holds the switch and the name of each port or LAG whose far end is in the input.
+    """
+    for device in index.devices.values():
+        if any(vlan_settings(device, vlan).get("querier") for vlan in vlans):
+            return
+    for switch, name in trunks_to_unknown_devices(index, known):
+        interface = Interface(index.devices[switch], index.parsed(switch, name))
+        if any(map(interface.forwards, vlans)):
+            yield switch, name

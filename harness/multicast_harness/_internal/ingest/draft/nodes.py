@@ -22,7 +22,6 @@ from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
 from multicast_harness._internal.site.port_selection import select_ports
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, access_ports
 from ..configs.read import Configuration
-from ..site_network.hosts import Host
 from .attachment_points import (
     AttachmentPoint,
     missing_vlan_remark,
@@ -31,7 +30,7 @@ from .attachment_points import (
     with_tags,
 )
 from .bonds import HASHING_MODES, bond, is_bond_port
-from .hosts.uplinks import Uplink, is_in_subnet, possible_host_names
+from .hosts.uplinks import Uplink, has_several_uplinks, is_in_subnet, possible_host_names
 from .model import DraftNode, ScenarioValue
 
 _IPV4 = re.compile(r"\d+(?:\.\d+){3}")
@@ -155,7 +154,7 @@ def _cluster_links(
     # If several ports share a description such as "pve1, pve2", each node gets a different port.
     if any(place.group not in taken for place in inside):
         places = [place for place in places if place.group not in taken]
-    has_rival = bool(inside) and way is not None and len(Host(name="", device=way.host.device).uplinks) > 1
+    has_rival = bool(inside) and way is not None and has_several_uplinks(way.host.device)
     selection = select_ports(port_request(way), places, lacks_vlan, has_rival=has_rival)
     selected = {link.candidate.group for link in selection.links if link is not None}
     return [place for place in places if place.group in selected]

@@ -1,31 +1,14 @@
-"""Find the queriers that can affect a cluster, including those that the input may not show."""
+"""Find the queriers whose queries reach the hosts of a cluster."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
-from multicast_harness._internal.site.port_index import PortIndex, member_vlans
-from ..draft.port_usage import Interface, trunks_to_unknown_devices
+from multicast_harness._internal.site.port_index import member_vlans
 from ..draft.switches.settings import vlan_settings
 from ..draft.vlan_selection import configured_vlans
 from .switches import Switch
 from .wiring import Cable
-
-
-def trunks_to_possible_queriers(
-    index: PortIndex, vlans: Collection[int], known: Iterable[tuple[str, str]]
-) -> Iterator[tuple[str, str]]:
-    """Yield the trunks that carry some VLANs to an unknown device, unless a switch is their querier.
-
-    ``known`` holds the switch and the name of each port or LAG whose far end is in the input.
-    """
-    for device in index.devices.values():
-        if any(vlan_settings(device, vlan).get("querier") for vlan in vlans):
-            return
-    for switch, name in trunks_to_unknown_devices(index, known):
-        interface = Interface(index.devices[switch], index.parsed(switch, name))
-        if any(map(interface.forwards, vlans)):
-            yield switch, name
 
 
 def queried_vlans(
