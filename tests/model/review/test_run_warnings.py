@@ -51,6 +51,13 @@ DOUBTFUL = {
         "scenario-warning",
         {"network": FLOODING, "expect": [{**DELIVERS, "duplicates": {"at_least": 0}}]},
     ),
+    "self-discovery": (
+        "scenario-warning",
+        {
+            "traffic": {"members": {"pattern": "hazelcast"}},
+            "expect": [{"found": "members", "by": "n1", "others": "n1"}],
+        },
+    ),
     "no-profile": ("scenario-warning", {"network": {**QUERIED, "switches": {"sw1": {}}}}),
     "misspelt-switch": (
         "scenario-warning",

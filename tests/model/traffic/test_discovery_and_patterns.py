@@ -83,7 +83,6 @@ def test_explicit_settings_override_pattern(planned):
         ("pattern: hazelcast, starts: {n9: 5s}", "{found: members}", 'unknown node "n9"'),
         ("pattern: hazelcast, start: 9s, starts: {n3: 5s}", "{found: members}", "n3 cannot start at 5 s"),
         ("pattern: hazelcast", "{found: members, at: 5s}", "use .within: 5s. instead"),
-        ("pattern: hazelcast", "{found: members, by: n1, others: n1}", "does not discover itself"),
     ],
 )
 def test_invalid_patterns_and_discovery_settings_are_rejected(planned, traffic, expected, message):

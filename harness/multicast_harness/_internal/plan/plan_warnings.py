@@ -30,7 +30,7 @@ from .settings.firewall import PlanWarning
 from .settings.mld import SHARED_SETTINGS_PLATFORMS
 from .topology.vlans import settings_of
 from .types.implementations import Made
-from .types.model import ActionKind, Plan, PlanSwitch
+from .types.model import ActionKind, ExpectFound, Plan, PlanSwitch
 from .workloads.shared_sockets import find_socket_sharing_streams
 
 LONG_S = 120.0
@@ -66,6 +66,7 @@ def warnings_of(variant: LoadedVariant, names: Names, plan: Plan) -> Iterator[Pl
         (("traffic", stream.name, "ttl"), _TTL_ZERO) for stream in plan.streams if stream.is_host_local
     )
     yield from _doubtful(_expectations(variant))
+    yield from _doubtful(_self_discoveries(plan))
     yield from _clusters(scenario)
     if any(tool.program == "corosync" for tool in plan.tools):
         from .fencing_assumptions import find_timeout_conflicts  # noqa: PLC0415
@@ -340,6 +341,15 @@ def _expectations(variant: LoadedVariant) -> Iterator[PlanWarning]:
                 yield from _unfailing_bounds(loss, (*loc, "loss"))
             case _:
                 pass
+
+
+def _self_discoveries(plan: Plan) -> Iterator[PlanWarning]:
+    for index, found in enumerate(plan.expectations):
+        if isinstance(found, ExpectFound) and len(found.hosts) == 1 and found.others == found.hosts:
+            yield (
+                ("expect", index),
+                "this expectation can never fail, because a node does not discover itself",
+            )
 
 
 def _unfailing_bounds(bounds: Loss | Load, loc: Loc) -> Iterator[PlanWarning]:

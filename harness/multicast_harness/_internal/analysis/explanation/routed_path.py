@@ -10,12 +10,15 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from itertools import permutations
 
+from multicast_harness._internal.net.protocols.dialect import Dialect, source_specific
 from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
-from multicast_harness._internal.plan.types.routing import stays_on_link
+from multicast_harness._internal.plan.types.routing import following_interfaces, stays_on_link
 from .firewalls import describe_programs, drops_routed_datagram
+from .members import trace_missing_reports
 from .model import Hop, HopKind
-from .reasons import cause_of_drop, consequence, is_transient
-from .router_members import lacks_join, trace_missing_join
+from .queriers import trace_ignored_any_source_join, trace_no_query_since, trace_older_querier
+from .reasons import Evidence, cause_of_drop, consequence, is_transient, root_cause, root_causes
+from .receiver_groups import explain_not_reported
 from .subject import TracedDatagram
 
 _LOCAL_GROUPS = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
@@ -148,7 +151,7 @@ def router_hop(case: TracedDatagram, crossing: RouterCrossing, receiver: str = "
             f"the scenario does not route {case.group} {between}, and any routes from {programs} are unknown",
         )
     onward = replace(case, receiver=receiver or case.receiver, destination="", enters_at=out.name)
-    if not why and case.stream.cast is Cast.MULTICAST and lacks_join(onward, out):
+    if not why and case.stream.cast is Cast.MULTICAST and _lacks_join(onward, out):
         return _hop_without_join(onward, out)
     if not why and (firewall_rule := drops_routed_datagram(case, ingress, out, receiver or case.receiver)):
         why = f"drops the datagram {between} in its firewall (rule: {firewall_rule})"
@@ -171,7 +174,7 @@ def router_hop(case: TracedDatagram, crossing: RouterCrossing, receiver: str = "
 def _hop_without_join(case: TracedDatagram, out: PlanHost) -> Hop:
     why = f"has no usable join for {case.group} on {out.interface}"
     decision = f"the router {out.owner} {why}"
-    reasons = tuple(trace_missing_join(case, out))
+    reasons = tuple(_trace_missing_join(case, out))
     return Hop(
         kind=HopKind.ROUTER,
         device=out.owner,
@@ -212,3 +215,52 @@ def _why_not_forwarded(case: TracedDatagram, crossing: RouterCrossing, between: 
         why = f"drops the datagram because its {hops} of {ttl} does not exceed the threshold of {threshold}"
         return f"{why} for the route {between}", ""
     return "", ""
+
+
+def _lacks_join(case: TracedDatagram, egress: PlanHost) -> bool:
+    """Return whether an interface needs a join for the traced datagram, and has none.
+
+    The loss is attributed to the last router, so the result is False if the receiver is behind another router
+    that follows memberships.
+    """
+    scene, group = case.scene, case.stream.group
+    if egress.name not in following_interfaces(scene.plan.routes):
+        return False
+    is_last_hop = scene.hosts[case.receiver].switch in scene.domain(egress.switch)
+    if not is_last_hop and any(
+        route.downstream for route in scene.plan.routes if route.goes_out == egress.name
+    ):
+        return False
+    source = scene.hosts[case.sender].address_for(group)
+    periods = scene.history.switches.periods_without_member(egress.name, group, source)
+    return any(from_s <= case.at_s < until_s for from_s, until_s in periods)
+
+
+def _trace_missing_join(case: TracedDatagram, egress: PlanHost) -> Iterator[Evidence]:
+    """Explain why no report of the receiver has created or renewed a membership on a router's interface."""
+    scene = case.scene
+    if scene.hosts[case.receiver].switch not in scene.domain(egress.switch):
+        yield root_cause(f"{case.receiver} is behind another router, whose static routes send no joins")
+        return
+    if why := explain_not_reported(case):
+        yield root_cause(why)
+        return
+    if source_specific(case.stream.group) and (reasons := tuple(_trace_omitted_sources(case, egress))):
+        yield from reasons
+        yield trace_ignored_any_source_join(case, egress.owner)
+        return
+    reasons = tuple(trace_missing_reports(case, egress.name))
+    yield from reasons
+    if not root_causes(scene, reasons) and (queries := case.queries(egress.name)):
+        yield from trace_no_query_since(case, egress.name, queries[-1])
+
+
+def _trace_omitted_sources(case: TracedDatagram, egress: PlanHost) -> Iterator[Evidence]:
+    dialect = Dialect(case.protocol)
+    version = case.scene.hosts[case.receiver].forced_version.get(dialect, dialect.records_version)
+    if not case.stream.source_specific:
+        yield root_cause(f"{case.receiver} joins {case.group} without a source")
+    elif version < dialect.records_version:
+        yield root_cause(f"{case.receiver} uses {dialect.name}v{version}, whose reports have no sources")
+    else:
+        yield from trace_older_querier(case, egress.switch)

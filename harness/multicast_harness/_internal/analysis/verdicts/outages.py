@@ -65,7 +65,7 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
         plan.linux_hosts or any(host.firewall for host in plan.hosts)
     ):
         return finding
-    from .token_filters import explain_own_token  # noqa: PLC0415  only needed for failures
+    from .filters.tokens import explain_own_token  # noqa: PLC0415  only needed for failures
 
     own_token = explain_own_token(history, expected_cluster(history, expectation), expectation.at_s)
     return replace(finding, cause=f"{finding.cause} {own_token}".strip())

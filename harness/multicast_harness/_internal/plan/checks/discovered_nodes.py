@@ -35,8 +35,6 @@ class DiscoveryReader(Reader):
             self.mistakes.add(
                 (*loc, "by"), '"by" selects no nodes; specify at least one node that performs the discovery'
             )
-        if len(hosts) == 1 and others == hosts:
-            self.mistakes.add((*loc, "others"), "a node does not discover itself; specify a different node")
         by_s = discovery_deadline_s(tool, hosts, written.within)
         self.moments.check_within_duration(by_s, (*loc, "within"), self.duration_s)
         if len(self.mistakes) > before:

@@ -28,10 +28,10 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.quorum_rules import device_config
 from multicast_harness._internal.site.cluster import Transport
 from ..availability import Availability, Period, clipped
+from ..filters.tokens import has_stateful_token_filter
 from ..host_load import end_time_s
 from ..model import Status, Verdict
 from ..outages import evaluate_with_outages
-from ..token_filters import has_stateful_token_filter
 from .random_outcomes import HEAVY_LOSS, lossy_periods, snooping_configurations
 
 _DETECTION_TOKENS = 2.2

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, Packet, State
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
@@ -17,7 +18,6 @@ from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
-from ..observations.history import History
 
 _HOPS = 64
 

@@ -1,0 +1,1 @@
+"""The effect of packet filters on the control messages that a verdict depends on."""
