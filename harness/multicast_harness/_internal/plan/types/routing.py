@@ -90,7 +90,11 @@ class Routing:
         """Return the routes for an ingress interface, in file order."""
         return self._routes.get(interface, ())
 
-    def thresholds(self, interface: str, group: Address, source: Address) -> dict[str, int]:
+    def exits(self, interface: str, group: Address, ttl: int) -> tuple[str, ...]:
+        """Return the egress interfaces for a datagram to ``group`` that arrives with the given TTL."""
+        return tuple(name for name, threshold in self.thresholds(interface, group).items() if ttl > threshold)
+
+    def thresholds(self, interface: str, group: Address, source: Address | None = None) -> dict[str, int]:
         """Return the egress interfaces for ``group``, each with the TTL that a datagram must exceed."""
         found: dict[str, int] = {}
         if stays_on_link(group):
@@ -102,11 +106,11 @@ class Routing:
                 found[route.goes_out] = min(threshold, found.get(route.goes_out, threshold))
         return found
 
-    def _is_joined(self, route: PlanRoute, group: Address, source: Address) -> bool:
+    def _is_joined(self, route: PlanRoute, group: Address, source: Address | None) -> bool:
         """Return whether a host behind a route wants a source. The routes of one group form no loop."""
         if not route.includes(group):
             return False
-        if self.has_member(route.goes_out, group, (source,)):
+        if self.has_member(route.goes_out, group, () if source is None else (source,)):
             return True
         for interface in route.downstream:
             if any(self._is_joined(onward, group, source) for onward in self.at(interface)):

@@ -75,6 +75,8 @@ class Sandboxes:
         self._systems: dict[str, BootedSystem] = {}
         self._entered: list[int] = []
         """The descriptors of a container that the last call of ``enter`` has returned."""
+        self._devices: dict[int, str] = {}
+        """The device of each program that ``start`` has created."""
         self._consoles: dict[str, int] = {}
         self.open_console: Callable[[str], int] = lambda _: os.open(os.devnull, os.O_WRONLY)
         """Opens the file that receives the output to /proc/1/fd while a device runs no command."""
@@ -185,7 +187,9 @@ class Sandboxes:
         """
         if request.host in self._systems:
             request = replace(request, is_command=False)
-        return self._start(request, network, streams)[0]
+        process = self._start(request, network, streams)[0]
+        self._devices[process] = request.host
+        return process
 
     def boot(self, request: StartProgram, network: int, streams: Sequence[int]) -> int:
         """Start the init system of a booted node. Return a process descriptor that the caller must close."""
@@ -209,9 +213,9 @@ class Sandboxes:
         """Return whether process 1 of a device with an image has exited, and has not been replaced."""
         return device in self._consoles and not self._process.ask(init.CheckContainer(device))[0]
 
-    def signal(self, device: str, program: int, number: int) -> None:
+    def signal(self, group: int, number: int) -> None:
         """Signal a program that ``start`` created. SIGKILL, SIGSTOP and SIGCONT reach all its descendants."""
-        self._require(init.SignalOne(device, program, number), f"cannot send signal {number}")
+        self._require(init.SignalOne(self._devices[group], group, number), f"cannot send signal {number}")
 
     def kill_all(self, device: str) -> None:
         """Kill every process on a device."""

@@ -164,15 +164,13 @@ class Supervisor:
         if (process := self._running(program, host)) is None:
             return
         if number != signal.SIGCONT:
-            self._sandboxes.signal(
-                host, process.group, process.stop_signal if number == signal.SIGTERM else number
-            )
+            self._sandboxes.signal(process.group, process.stop_signal if number == signal.SIGTERM else number)
         process.may_exit |= number in _ENDING_SIGNALS
         process.is_stopped |= number == signal.SIGSTOP
         if number == signal.SIGCONT or number in _ENDING_SIGNALS:  # a paused program must see the signal
             process.is_stopped = False
             if not self.power.describe_obstacle(host):
-                self._sandboxes.signal(host, process.group, signal.SIGCONT)
+                self._sandboxes.signal(process.group, signal.SIGCONT)
 
     def follow(self, action: Action) -> None:
         """Apply a timeline action's effect on the programs, if it has one."""
@@ -187,7 +185,7 @@ class Supervisor:
             on_host = [each for each in self._processes if each.host == action.target and each.is_running]
             spared = [each for each in on_host if each.is_command or each.stop_signal != signal.SIGTERM]
             for process in spared:
-                self._sandboxes.signal(process.host, process.group, process.stop_signal)
+                self._sandboxes.signal(process.group, process.stop_signal)
         self.power.follow(action, tuple(process.group for process in spared))
 
     def flush(self) -> None:
@@ -344,7 +342,7 @@ class Supervisor:
         process.printed += max(len(text), _MIN_LINE_COST)
         if process.printed > self._settings.output_limit:
             # If output were discarded silently, a check that a line is absent could wrongly pass.
-            self._sandboxes.signal(process.host, process.group, signal.SIGKILL)
+            self._sandboxes.signal(process.group, signal.SIGKILL)
             self._record_exit(process, -signal.SIGKILL, self._overflow)
             for other in tuple(process.streams):
                 self._close_stream(other)
