@@ -192,4 +192,5 @@ def test_persistent_lab_reports_errors_and_follows_a_reboot(tmp_path, backend):
             assert time.monotonic() < deadline_s, state
             time.sleep(2)
     finally:
-        mcast("down", name)
+        stopped = mcast("down", "--lab", name)
+    assert stopped.returncode == 0, stopped.stderr
