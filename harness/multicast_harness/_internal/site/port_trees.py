@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
-from .devices import Device, Port
 from .tree_settings import INHERITED, Edge, TreeProtocol, TreeSettings
+
+if TYPE_CHECKING:
+    from .devices import Device, Port
 
 USUAL_ROOT_TIMERS = "a root bridge outside the input is assumed to have at most the default forward delay"
 FORWARD_DELAY_S, MAX_AGE_S = 15.0, 20.0
@@ -140,6 +143,8 @@ def longest_root_delay_s(
 
 def trunk_trees(devices: Iterable[Device], vlans: Collection[int]) -> list[PortTree]:
     """Return the settings of a plain trunk on each switch, for callers that do not know the links."""
+    from .devices import Port  # noqa: PLC0415  the planner needs only the timers
+
     return [port_tree(device, Port(name="", mode="trunk", allowed="all"), vlans) for device in devices]
 
 
