@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from multicast_harness._internal.caches import folder as folder_of
-from multicast_harness._internal.engine.batch import cache, questions
+from multicast_harness._internal.engine.batch import cache
 from multicast_harness._internal.engine.batch.cache import Cache
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.predict import predict
@@ -30,7 +30,10 @@ def answered(ask, monkeypatch):
 
     def run(folder):
         asked = []
-        monkeypatch.setattr(questions, "predict", lambda plan: asked.append(plan) or predict(plan))
+        monkeypatch.setattr(
+            "multicast_harness._internal.engine.runner.predict.predict",
+            lambda plan, **_: asked.append(plan) or predict(plan),
+        )
         return list(answers(ask(*AXES), by=Batch(jobs=1, cache=Cache(folder)))), len(asked)
 
     return run

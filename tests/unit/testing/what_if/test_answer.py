@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 import pytest
 from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.engine.batch import processes, questions
+from multicast_harness._internal.engine.batch import processes
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import Prediction
 from multicast_harness._internal.testing.what_if.answer import Row, answers
@@ -71,10 +71,10 @@ def test_abandoned_iteration_leaves_no_worker_processes(ask: Ask, monkeypatch: p
 
 
 def test_interruption_is_propagated(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
-    def interrupted(plan: object) -> Prediction:
+    def interrupted(plan: object, **_) -> Prediction:
         return Prediction(outcome=Outcome(plan=plan, backend="model", interrupted=True), records=())  # type: ignore[arg-type]
 
-    monkeypatch.setattr(questions, "predict", interrupted)
+    monkeypatch.setattr("multicast_harness._internal.engine.runner.predict.predict", interrupted)
 
     with pytest.raises(KeyboardInterrupt):
         next(answers(ask("seed=1,2"), jobs=1))

@@ -76,8 +76,8 @@ class RouterQuerier:
         self._alarm = Alarm(loop, lambda due_s: self._carry_out(self._machine.tick(due_s)))
         # The stack would replace an unspecified source address.
         self._uses_stack = may_have_rules and not querier.config.address.is_unspecified
-        self._may_be_blocked = router.has_linux_state
-        """Whether the host's own commands can prevent a query, in which case the attempt counts."""
+        self._may_be_blocked = router.has_linux_state or bool(router.firewall)
+        """Whether the host's own commands or rules can prevent a query, in which case the attempt counts."""
         self.has_queried = False
         self.open()
 
