@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.net.protocols.knet.config import IP_AND_UDP, smallest_data_mtu
 from multicast_harness._internal.net.wire.knet import DATA_HEADER, LARGEST_HEADER, Crypto
+from multicast_harness._internal.plan.types.model import ActionKind
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.knet import describe_mismatch, link_timers
 from multicast_harness._internal.scenario.source.duration import text as seconds
@@ -73,7 +74,7 @@ class KnetTracer:
         case = self._case
         changes = self._log.link_changes(self._cluster.number, node, peer, link.number, case.at_s)
         times = [case.at_s]
-        if changes and not changes[-1].up:
+        if changes and not changes[-1].up and not self._outlasts_reboot(link, node, peer):
             down_s = changes[-1].at_s
             since_s = down_s - 2 * sum(link_timers(self._cluster.on(node), link))
             steps = [step.at_s for step in case.scene.steps if since_s <= step.at_s <= down_s]
@@ -88,6 +89,16 @@ class KnetTracer:
                 late = f"the pongs arrive too late for kronosnet's ping timeout of {timeout}"
                 return replace(trace, cause=self._sentences(delay.cause, late))
         return replace(traces[0], cause=self._sentences(str(trace_linux_state(case, node, peer))))
+
+    def _outlasts_reboot(self, link: KnetLink, node: str, peer: str) -> bool:
+        """Return whether a link stays down although the peer has booted again and has had time to answer."""
+        history = self._case.scene.history
+        end_s = history.known_until_s
+        last = self._log.link_changes(self._cluster.number, node, peer, link.number, end_s)[-1]
+        recovery_s = (link.pong_count + 1) * sum(link_timers(self._cluster.on(node), link))
+        boots = (item for item in history.plan.actions if (item.kind, item.target) == (ActionKind.BOOT, peer))
+        latest_s = min(self._case.at_s, end_s - recovery_s)
+        return not last.up and any(last.at_s < boot.at_s <= latest_s for boot in boots)
 
     # --- messages -------------------------------------------------------------------------------------------
 

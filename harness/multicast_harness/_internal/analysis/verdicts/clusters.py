@@ -56,7 +56,7 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
     if _matches_near(history, expectation, cluster, history.guard_s):
         got = f"{got}, but the ring changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
-    losses = [] if expectation.whole is False else _first_losses(history, cluster, expectation.at_s)
+    losses = [] if expectation.whole is False else _relevant_losses(history, cluster, expectation.at_s)
     first = traced = None
     if losses:
         first = traced = with_failing_path(history, losses[0])
@@ -177,7 +177,20 @@ def _has_excess_members(history: History, expectation: ExpectCluster, cluster: P
     return not set(_quorate(history, cluster, expectation.at_s)) <= set(expectation.quorate)
 
 
-def _first_losses(history: History, cluster: PlanCorosync, at_s: float) -> list[Violation]:
+def _relevant_losses(history: History, cluster: PlanCorosync, at_s: float) -> list[Violation]:
+    """Return the first losses. A reboot that is over does not explain why the ring is still split."""
+    losses = _first_losses(history, cluster, at_s)
+    rings = _rings(history, cluster, at_s)
+    if not losses or _is_whole(rings) or all(history.clusters.is_on(node, losses[0].at_s) for node in rings):
+        return losses
+    boots = (item for item in history.plan.actions if item.kind is ActionKind.BOOT and item.target in rings)
+    booted_s = max((boot.at_s for boot in boots if boot.at_s <= at_s), default=0.0)
+    return _first_losses(history, cluster, at_s, from_s=booted_s + cluster.period_s) or losses
+
+
+def _first_losses(
+    history: History, cluster: PlanCorosync, at_s: float, from_s: float = 0.0
+) -> list[Violation]:
     """Return the first lost message of each node pair, starting with the pair that probably broke the ring.
 
     A node sends a message only when it holds the token, so the network may still have been healthy at the
@@ -196,7 +209,7 @@ def _first_losses(history: History, cluster: PlanCorosync, at_s: float) -> list[
         flow = history.flow(stream.number, sender)
         for receiver in (node for node in running if node != sender):
             together_s = history.clusters.together_s(cluster.number, receiver, sender)
-            start = first_due(stream, together_s if together_s < at_s else 0.0)
+            start = first_due(stream, max(from_s, together_s if together_s < at_s else 0.0))
             row = flow.heard.get(receiver, bytearray(flow.count))
             lost = row.find(0, start)
             if lost >= 0 and stream.sent_at(lost) <= last_s:
