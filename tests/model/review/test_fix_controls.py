@@ -52,6 +52,24 @@ def test_fault_step_after_the_end_of_the_fix_is_not_applied(tmp_path):
     assert states(predict_fix(tmp_path, fix(duration="50s"), broken=fault)) == ["met"]
 
 
+def test_fault_whose_traffic_outlasts_the_fix_is_evaluated_until_the_fix_ends(tmp_path):
+    fault = {**FAULT, "traffic": {"late": {"group": "239.1.1.1", "start": "100s"}}}
+    assert states(predict_fix(tmp_path, fix(duration="50s"), broken=fault)) == ["met"]
+
+
+@pytest.mark.parametrize(("count", "state"), [(10, "met"), (290, "violated")])
+def test_control_probes_only_as_long_as_the_fix(tmp_path, count, state):
+    fault = {
+        "role": "fault",
+        "traffic": {"ping": {"omping": "all", "count": 300}},
+        "expect": [{"reports": "ping", "loss": {"at_least": "5%"}}],
+    }
+    fixed = fix(
+        {"reports": "ping", "loss": {"at_most": "0%"}}, traffic={"ping": {"omping": "all", "count": count}}
+    )
+    assert states(predict_fix(tmp_path, fixed, broken=fault)) == [state]
+
+
 def test_one_violating_fault_confirms_the_fix(tmp_path):
     harmless = {**fix(), "role": "fault"}
     outcome = predict_fix(tmp_path, fix(), harmless=harmless, unknown=LAB_ONLY_FAULT, broken=FAULT)

@@ -16,7 +16,7 @@ from ..scenario.source import Mapping, Node, Sequence, parse, put
 from .build import build
 from .resolve.names import ErrorCollector
 from .resolve.times import TimeResolver
-from .types.model import Plan
+from .types.model import ExpectProgram, ExpectQueries, ExpectReport, Plan
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -33,7 +33,11 @@ def plan_control(fix: LoadedVariant, fix_plan: Plan, fault: LoadedVariant) -> Co
     An expectation about something that only the fix has, such as a new router, is omitted. Raises
     ScenarioError if no expectation applies to the fault.
     """
-    shortened = with_duration(fault, fix_plan.duration_s)
+    shortened = _with_probe_length(with_duration(fault, fix_plan.duration_s), fix, fix_plan)
+    if shortened.scenario is not fault.scenario and not _is_valid(_with_expectations(shortened, [])):
+        # A step or some traffic needs the longer run. The expectations still end when those of the fix do.
+        duration_s = max(fix_plan.duration_s, build(fault).duration_s)
+        shortened = _with_probe_length(with_duration(fault, duration_s), fix, fix_plan)
     expectations = _portable_expectations(fix, fix_plan)
     omitted = ""
     try:
@@ -66,6 +70,28 @@ def with_duration(variant: LoadedVariant, duration_s: float) -> LoadedVariant:
     return revise_variant(variant, early=change, late=lambda tree: tree)
 
 
+def _with_probe_length(fault: LoadedVariant, fix: LoadedVariant, plan: Plan) -> LoadedVariant:
+    """Stop each probe tool when it stops in the fix, because a shorter test is not a fix."""
+    reported = {
+        expectation.tool for expectation in plan.expectations if isinstance(expectation, ExpectReport)
+    }
+    traffic = dict(fault.scenario.traffic)
+    for tool in plan.tools:
+        own = traffic.get(tool.name)
+        if own is None or tool.number not in reported or not tool.asks:
+            continue
+        until_s = min(tool.asks_until_s, tool.stop_s)
+        limits = {key for key in ("count", "timeout", "interval", "stop") if hasattr(own, key)}
+        written = fix.scenario.traffic[tool.name]
+        has_same_limits = all(getattr(own, key) == getattr(written, key, None) for key in limits)
+        if not has_same_limits or until_s >= plan.duration_s:
+            unlimited = dict.fromkeys(limits & {"count", "timeout"})
+            traffic[tool.name] = own.model_copy(update={**unlimited, "stop": Moment(offset_s=until_s)})
+    if traffic == fault.scenario.traffic:
+        return fault
+    return replace(fault, scenario=fault.scenario.model_copy(update={"traffic": traffic}))
+
+
 def _portable_expectations(fix: LoadedVariant, plan: Plan) -> list[tuple[Expectation, Node]]:
     """Return the expectations of a fix in a form that covers the same times in any other variant."""
     times = TimeResolver(fix.scenario.timeline, ErrorCollector(fix))
@@ -82,6 +108,8 @@ def _portable_expectations(fix: LoadedVariant, plan: Plan) -> list[tuple[Expecta
             if expectation.after is None:
                 window["from_"] = Moment(offset_s=from_s)
             expectation = expectation.model_copy(update=window)
+        elif isinstance(planned, ExpectQueries | ExpectProgram):
+            expectation = expectation.model_copy(update={"until": Moment(offset_s=planned.until_s)})
         portable.append(expectation)
     return list(zip(portable, _items(fix.tree, "expect"), strict=True))
 

@@ -48,6 +48,8 @@ _KINDS = {
 
 The key is the first word of a pydantic error type, such as ``int`` for ``int_parsing``.
 """
+_MAX_CHOICES = 40
+"""The number of valid values that an error lists. The codes of assumptions would fill a screen."""
 
 
 def problems(error: ValidationError, tree: Node, model: type[BaseModel]) -> tuple[Problem, ...]:
@@ -141,6 +143,8 @@ def _number(bound: object) -> str:
 def _invalid_choice(given: object, expected: str) -> str:
     """Return the message for an invalid choice. Pydantic formats ``expected`` as ``'a', 'b' or 'c'``."""
     choices = [choice.strip(" '") for choice in expected.replace(" or ", ", ").split(", ")]
+    if len(choices) > _MAX_CHOICES:
+        return f"{_shown(given)} is not a known value{closest(str(given), choices)}"
     return f"{_shown(given)} is not one of {', '.join(choices)}{closest(str(given), choices)}"
 
 
