@@ -38,3 +38,4 @@ variants:
       - {at: 0s, linux: {node: n3, commands: [ip rule add to 10.0.0.0/24 lookup main priority 900]}}
     expect:
       - {deliver: heartbeat, result: all, from: 1s}
+      - {deliver: heartbeat, by: unicast, result: all, from: 1s}

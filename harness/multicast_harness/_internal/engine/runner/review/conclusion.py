@@ -73,7 +73,10 @@ def apply_review(outcome: Outcome) -> Outcome:
 def _fail_fix(outcome: Outcome) -> Outcome:
     """Fail the expectation that ends last, so that every kind of report shows the failed control."""
     controls = outcome.review.controls
-    last = max(outcome.verdicts, key=lambda verdict: end_time_s(verdict.expectation))
+    last = max(
+        outcome.verdicts,
+        key=lambda verdict: (end_time_s(verdict.expectation), verdict.expectation.where.line),
+    )
     failed = replace(
         last,
         status=Status.FAILED,
