@@ -186,6 +186,7 @@ def test_persistent_lab_reports_errors_and_follows_a_reboot(tmp_path, backend):
     started = mcast("up", file, "--name", name, "--backend", backend, "--allow-programs")
     try:
         assert "count.service" in started.stderr
+        assert shell("(while sleep 1; do kill -CONT $$; done) & kill -STOP $$; kill $!; echo on") == "on\n"
         assert shell(f"echo 1 > {QUERIER}; cat {QUERIER}; systemctl --no-block reboot") == "1\n"
         deadline_s = time.monotonic() + 300
         while (state := shell(f"cat /boots {QUERIER}")) != "\n\n0\n":

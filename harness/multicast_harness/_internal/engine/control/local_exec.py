@@ -76,7 +76,7 @@ def run(
                 _run_child(namespaces, act, before)
             for descriptor in namespaces.values():
                 os.close(descriptor)
-            return _wait_for(child, handed_on)
+            return _wait_for(child, handed_on, is_booted=CGROUP_MEMBERS in namespaces)
         finally:
             signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
@@ -167,7 +167,7 @@ def _folder() -> str:
         return "/"
 
 
-def _wait_for(child: int, handed_on: Collection[signal.Signals]) -> int:
+def _wait_for(child: int, handed_on: Collection[signal.Signals], *, is_booted: bool = False) -> int:
     """Wait for the child process to exit, and forward the signals that other processes send.
 
     This process suspends itself whenever the child is suspended, unless the whole node is paused. Signals
@@ -184,6 +184,9 @@ def _wait_for(child: int, handed_on: Collection[signal.Signals]) -> int:
             continue
         if os.WIFSTOPPED(status):
             if os.access(f"/proc/{child}/root{PAUSE_MARKER}", os.F_OK):
+                continue
+            # During a shutdown, systemd briefly stops every process. It would not continue this one.
+            if is_booted and os.WSTOPSIG(status) == signal.SIGSTOP:
                 continue
             os.kill(os.getpid(), signal.SIGSTOP)
             os.kill(child, signal.SIGCONT)
