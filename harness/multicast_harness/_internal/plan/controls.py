@@ -59,15 +59,13 @@ def with_duration(variant: LoadedVariant, duration_s: float) -> LoadedVariant:
         return variant
     times = TimeResolver(variant.scenario.timeline, ErrorCollector(variant))
     steps = []
-    for step, node in zip(variant.scenario.timeline, _items(variant.written, "timeline"), strict=True):
+    for step, node in zip(variant.scenario.timeline, _items(variant.tree, "timeline"), strict=True):
         if (times.at_s(step.at, ()) or 0.0) <= duration_s:
             steps.append(node)
-
-    def change(tree: Mapping) -> Mapping:
-        changed = put(tree, ("duration",), parse(f"{duration_s:.9f}s", variant.file))
-        return _with_items(changed, "timeline", steps)
-
-    return revise_variant(variant, early=change, late=lambda tree: tree)
+    duration = parse(f"{duration_s:.9f}s", variant.file)
+    # The tree can contain changes that the file does not, such as the expectations of another variant.
+    tree = _with_items(put(variant.tree, ("duration",), duration), "timeline", steps)
+    return revise_variant(variant, early=lambda written: written, late=lambda _: tree)
 
 
 def _with_probe_length(fault: LoadedVariant, fix: LoadedVariant, plan: Plan) -> LoadedVariant:
