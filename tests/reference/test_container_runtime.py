@@ -38,7 +38,8 @@ COMMAND = rb"""#!/bin/sh
 read -r pid name state parent group session rest < /proc/self/stat
 echo processes command $pid $parent $group $session /proc/[0-9]*
 echo processes log >> /app.log
-sed -nE 's/^Sig(Ign|Blk):\s*/signals \1 /p' /proc/self/status
+# Signals above 28 are left out, because runc inherits glibc's internal signals from the test runner.
+sed -nE 's/^Sig(Ign|Blk):\s*\w{9}/signals \1 /p' /proc/self/status
 kill -KILL 1; echo signals survived its own SIGKILL
 env | sed 's/^/environment /'
 echo owners $(id) $(umask)

@@ -36,12 +36,13 @@ WITH_DEVICE = """\
 traffic: {ring: {corosync: n, transport: udpu, token: 1s, quorum_device: arbiter, tool: system}}
 expect: [{cluster: ring, at: 11s, ring: whole}]
 """
+# n2 starts first, because corosync skips the check of the version if its first ring already contains a peer.
 OUTDATED = """\
 traffic:
   ring:
     corosync: n
     tool: system
-    starts: {n2: 2s}
+    starts: {n1: 2s}
     config: "totem {\\nversion: 2\\ncluster_name: a\\ntransport: udpu\\nconfig_version: 8\\n}"
     except:
       n2: {config: "totem {\\nversion: 2\\ncluster_name: a\\ntransport: udpu\\nconfig_version: 7\\n}"}
