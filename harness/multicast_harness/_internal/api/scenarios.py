@@ -164,7 +164,7 @@ def predict(
     from ..engine.runner.review.checks import reviewed_outcome  # noqa: PLC0415  most commands review nothing
 
     planned, variant = _plan_and_variant(plan, seed)
-    found = prediction.predict(planned, backend=backend, listen=listen, key=key)
+    found = prediction.predict(planned, backend=backend, listen=listen, key=key, explains_fault=True)
     return replace(found, outcome=with_alternatives(reviewed_outcome(found, variant), alternatives))
 
 
@@ -217,6 +217,7 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
         real_switch=switch,
         inspector=inspector_for(plan),
         variant=variant,
+        explains_fault=True,
     )
     with Runs(listen=listen) as runs:
         runs.submit(plan.name, request)

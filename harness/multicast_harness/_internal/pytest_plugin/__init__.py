@@ -21,6 +21,7 @@ from .shard_key import PART_KEY as PART_KEY
 from .shared import (
     ASSUMPTIONS,
     DURATION,
+    FAULT_CAUSE,
     FIXTURE,
     RUNNER_KEY,
     SEARCH_FIXTURE,
@@ -324,12 +325,15 @@ def pytest_runtest_makereport(
 
 @pytest.hookimpl(wrapper=True)
 def pytest_report_teststatus(report: pytest.CollectReport | pytest.TestReport) -> Generator[None, Any, Any]:
-    """Add the simulated time to the word that ``-v`` prints for a scenario that has passed."""
+    """Add the simulated time and a fault's cause to the word that ``-v`` prints for a passing scenario."""
     status = yield
     if not hasattr(report, ASSUMPTIONS) or status[2] != "PASSED":
         return status
-    duration_s = dict(report.user_properties).get(DURATION)
-    return status if duration_s is None else (*status[:2], f"PASSED ({duration_s:.10g} s simulated)")
+    properties = dict(report.user_properties)
+    if DURATION not in properties:
+        return status
+    cause = f" (cause: {properties[FAULT_CAUSE]})" if FAULT_CAUSE in properties else ""
+    return (*status[:2], f"PASSED ({properties[DURATION]:.10g} s simulated){cause}")
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:

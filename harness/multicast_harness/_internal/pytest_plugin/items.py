@@ -37,7 +37,7 @@ from ..scenario.loader import LoadedVariant
 from ..terminal import terminal_width
 from .host_errors import may_skip, with_pytest_remedy
 from .runner import Runner
-from .shared import DURATION, REMARK, RETRIES, RUNNER_KEY, START_KEY, WARNING
+from .shared import DURATION, FAULT_CAUSE, REMARK, RETRIES, RUNNER_KEY, START_KEY, WARNING
 
 
 class DeliveryFailedError(Exception):
@@ -122,6 +122,7 @@ class ScenarioFile(pytest.File):
             allow_host_control=self.config.getoption("--harness-allow-host-control"),
             retry=not self.config.getoption("--harness-no-retry"),
             inspector=inspector_for(plan),
+            explains_fault=self.config.getoption("verbose", 0) > 0,
             compare=other,
             compare_leads=leads,
             allow_programs=self.config.getoption("--harness-allow-programs")
@@ -152,6 +153,7 @@ _PROPERTIES = (
     "accepted",
     WARNING,
     DURATION,
+    FAULT_CAUSE,
 )
 """The names of the user properties that an item sets."""
 
@@ -215,6 +217,7 @@ class ScenarioItem(pytest.Item):
             *(("accepted", str(entry)) for entry in outcome.accepted),
             *((WARNING, warning) for warning in outcome.warnings),
             *([(DURATION, outcome.plan.duration_s)] if outcome.status is not None else []),
+            *([(FAULT_CAUSE, outcome.fault_cause)] if outcome.fault_cause else []),
         ]
         if may_skip(self.config, outcome.error) and self.request.real_switch is None:
             pytest.skip(f"{outcome.error}; to run without a lab, use --harness-backend model")

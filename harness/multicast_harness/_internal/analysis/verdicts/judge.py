@@ -80,7 +80,7 @@ def judge(
 
 def judge_history(history: History, expectations: Sequence[Expectation]) -> tuple[Verdict, ...]:
     """Evaluate expectations in order against an existing ``History``."""
-    verdicts = tuple(_verdict(history, expectation) for expectation in expectations)
+    verdicts = tuple(judge_expectation(history, expectation) for expectation in expectations)
     from .assumptions import Selector  # noqa: PLC0415  many commands evaluate nothing
 
     selector = Selector(history)
@@ -99,7 +99,8 @@ def overall(verdicts: Iterable[Verdict]) -> Status:
     return Status.PASSED if found == {Status.PASSED} else Status.INCONCLUSIVE
 
 
-def _verdict(history: History, expectation: Expectation) -> Verdict:
+def judge_expectation(history: History, expectation: Expectation) -> Verdict:
+    """Evaluate and explain one expectation, without the assumptions on which the verdict depends."""
     finding = _find(history, expectation)
     if too_short := _too_short(history, expectation):
         return Verdict(

@@ -63,7 +63,7 @@ def command(
         if variant.name == plan.variant:  # the review simulates the variant, so it must be the one that ran
             outcome = apply_review(with_review(outcome, stored.records, variant))
     else:
-        stored = evaluate_folder(plan, run)
+        stored = evaluate_folder(plan, run, explains_fault=True)
         outcome = with_stored_review(stored.outcome, run)
     results = Results(wants_json=wants_json, quiet=False, strict=strict, all_assumptions=show_all)
     if strict and (outcome.virtual or not History(stored.records, plan).is_from_earlier_release):

@@ -71,10 +71,17 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
     def run(number: int) -> Outcome:
         plan, listen = chosen[number], line.listen if os.getpid() == own else ignore
         if folder is None:
-            return reviewed_outcome(predict(plan, listen=listen, key=_key(plan)), selected[number])
+            prediction = predict(plan, listen=listen, key=_key(plan), explains_fault=results.shows_passes)
+            return reviewed_outcome(prediction, selected[number])
         from multicast_harness._internal.engine.runner.session import RunRequest, run_plan  # noqa: PLC0415  needed only with --folder
 
-        request = RunRequest(plan=plan, backend=backends.MODEL, parent=folder, variant=selected[number])
+        request = RunRequest(
+            plan=plan,
+            backend=backends.MODEL,
+            parent=folder,
+            variant=selected[number],
+            explains_fault=results.shows_passes,
+        )
         return run_plan(request, listen, _key(plan))
 
     def answer(number: int) -> Outcome:

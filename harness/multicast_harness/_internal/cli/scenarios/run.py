@@ -214,6 +214,7 @@ def command(  # noqa: C901, PLR0913, PLR0917  one parameter for each option
             retry=not no_retry,
             inspector=inspector_for(plan),
             variant=selected[key],
+            explains_fault=results.shows_passes,
         )
         for key, plan in chosen.items()
     }

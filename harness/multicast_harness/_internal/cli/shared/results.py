@@ -76,6 +76,11 @@ class Results:
         """The outcomes of all runs that have been added so far, in order."""
         return tuple(self._outcomes)
 
+    @property
+    def shows_passes(self) -> bool:
+        """Whether the output includes the runs that pass."""
+        return self._wants_json or not self.quiet
+
     def add(self, outcome: Outcome) -> None:
         """Record the outcome of a run, and print it unless the output options suppress or defer it."""
         outcome = self._with_options(outcome)

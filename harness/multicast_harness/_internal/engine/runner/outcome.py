@@ -72,6 +72,8 @@ class Outcome:
     """The command-line options that are needed to repeat the run, such as ("--folder", "runs")."""
     strict: bool = False
     """Whether a passing run counts as unverified if the result depends on assumptions."""
+    fault_cause: str = ""
+    """The cause of the symptom that a passing fault variant expects, if the run was asked to explain it."""
     review: Review = field(default_factory=Review)
     """The controls of a fix, and the warnings about a pass."""
 

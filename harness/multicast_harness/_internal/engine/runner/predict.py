@@ -32,7 +32,14 @@ class Prediction:
     records: tuple[Record, ...]
 
 
-def predict(plan: Plan, *, backend: str = MODEL, listen: Listener = ignore, key: str = "") -> Prediction:
+def predict(
+    plan: Plan,
+    *,
+    backend: str = MODEL,
+    listen: Listener = ignore,
+    key: str = "",
+    explains_fault: bool = False,
+) -> Prediction:
     """Run a plan in virtual time and evaluate it.
 
     Errors and KeyboardInterrupt are reported in the outcome. ``backend`` may name any simulated backend.
@@ -49,7 +56,15 @@ def predict(plan: Plan, *, backend: str = MODEL, listen: Listener = ignore, key:
         return Prediction(outcome=refused, records=())
     memory = MemoryStore()
     watch = RunMonitor(
-        plan, chosen, memory, lambda: memory.records, listen=listen, key=key, folder=None, began_s=began_s
+        plan,
+        chosen,
+        memory,
+        lambda: memory.records,
+        listen=listen,
+        key=key,
+        folder=None,
+        began_s=began_s,
+        explains_fault=explains_fault,
     )
     broke = watch.run(Options(folder=Path()))
     return Prediction(outcome=watch.outcome(broke), records=tuple(memory.records))

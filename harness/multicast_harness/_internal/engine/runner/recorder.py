@@ -28,7 +28,7 @@ from multicast_harness._internal.analysis.observations.model import (
 )
 from multicast_harness._internal.analysis.verdicts.crashes import describe_crashes
 from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
-from multicast_harness._internal.analysis.verdicts.judge import Verdict, judge_history, overall
+from multicast_harness._internal.analysis.verdicts.judge import Status, Verdict, judge_history, overall
 from multicast_harness._internal.analysis.verdicts.stalls import describe_stall, may_pass_through_stall
 from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.plan.neighbours import resolves_neighbours
@@ -88,7 +88,7 @@ class RunMonitor:
     from ``time.monotonic``.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913  one parameter for each option
         self,
         plan: Plan,
         backend: Backend,
@@ -99,7 +99,9 @@ class RunMonitor:
         key: str,
         folder: Path | None,
         began_s: float,
+        explains_fault: bool = False,
     ) -> None:
+        self._explains_fault = explains_fault
         self._plan = plan
         self._backend = backend
         self._keeper = keeper
@@ -205,11 +207,12 @@ class RunMonitor:
         plan, virtual = self._plan, self._backend.virtual
         interrupted = self._status == "interrupted"
         verdicts: tuple[Verdict, ...] = ()
-        fault, is_pass_doubtful = "", False
+        fault, fault_cause, is_pass_doubtful = "", "", False
         if not interrupted and (error is None or runs_real_programs(plan)):
             history = History(self._kept(), plan)
             verdicts = judge_history(history, plan.expectations) if error is None else ()
             fault = _describe_fault(history)
+            fault_cause = find_fault_cause(history, verdicts) if self._explains_fault else ""
             is_pass_doubtful = bool(self._impaired) and may_pass_through_stall(history)
         return Outcome(
             plan=plan,
@@ -227,6 +230,7 @@ class RunMonitor:
             delay_s=max((record.late_s for record in self._impaired), default=0.0),
             delay_count=sum(record.what == "late" for record in self._impaired),
             fault=fault,
+            fault_cause=fault_cause,
             is_pass_doubtful=is_pass_doubtful,
             remarks=tuple(self._remarks),
         )
@@ -258,6 +262,15 @@ def impairments(records: Iterable[HostDisturbance], speed: float) -> str:
     if stall := describe_stall(records):
         load += f" ({stall})"
     return ", and ".join(filter(None, (describe_aborts(records), load)))
+
+
+def find_fault_cause(history: History, verdicts: Iterable[Verdict]) -> str:
+    """Return the cause of the expected symptom if a fault variant has passed, or else an empty string."""
+    if history.plan.role != "fault" or overall(verdicts) is not Status.PASSED:
+        return ""
+    from multicast_harness._internal.analysis.verdicts.expected_faults import explain_expected_fault  # noqa: PLC0415  most runs show no cause
+
+    return explain_expected_fault(history)
 
 
 def _describe_fault(history: History) -> str:

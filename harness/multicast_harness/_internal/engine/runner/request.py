@@ -62,5 +62,7 @@ class RunRequest:
     """
     stall_log: int | None = None
     """The descriptor of the log of a ``ProcessorWatch``. The pool sets it for labs that run in real time."""
+    explains_fault: bool = False
+    """Whether a passing fault variant gets its ``Outcome.fault_cause``."""
     variant: LoadedVariant | None = None
     """The user's scenario from which the plan was built. Without it, a pass is not reviewed."""

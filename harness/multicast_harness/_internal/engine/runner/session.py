@@ -197,6 +197,7 @@ def _carry_out(request: RunRequest, backend: Backend, folder: RunFolder, listen:
                 key=key,
                 folder=folder.path,
                 began_s=began_s,
+                explains_fault=request.explains_fault,
             )
             if options.hold and not backend.virtual:
                 from .keep_running import of_run  # noqa: PLC0415  rarely needed

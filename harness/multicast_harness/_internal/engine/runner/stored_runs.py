@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import (
     Ended,
     HostDisturbance,
@@ -15,14 +16,14 @@ from multicast_harness._internal.analysis.observations.model import (
     Started,
 )
 from multicast_harness._internal.analysis.observations.record import read
-from multicast_harness._internal.analysis.verdicts.judge import Status, judge, overall
+from multicast_harness._internal.analysis.verdicts.judge import Status, judge_history, overall
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from . import backends, plan_file
 from .folder import PLAN, RECORDS, TEST_RESULT, TESTS_FOLDER, check_folder
 from .outcome import Outcome
-from .recorder import impairments
+from .recorder import find_fault_cause, impairments
 from .review.conclusion import with_stored_review
 from .sensitivity import with_stored_sensitivity
 
@@ -65,7 +66,7 @@ def load(folder: Path) -> StoredRun:
     return replace(found, outcome=replace(ended, verdicts=(), status=None))
 
 
-def evaluate_folder(plan: Plan, folder: Path) -> StoredRun:
+def evaluate_folder(plan: Plan, folder: Path, *, explains_fault: bool = False) -> StoredRun:
     """Evaluate the records in a run folder against the expectations of ``plan``.
 
     A run whose records are incomplete can fail, but it cannot pass. Raises ScenarioError.
@@ -73,7 +74,8 @@ def evaluate_folder(plan: Plan, folder: Path) -> StoredRun:
     records = tuple(read(folder))
     started = next((record for record in records if isinstance(record, Started)), None)
     ended = next((record for record in records if isinstance(record, Ended)), None)
-    verdicts = judge(plan, records)
+    history = History(records, plan)
+    verdicts = judge_history(history, plan.expectations)
     if overall(verdicts) is Status.PASSED and (ended is None or ended.status != _COMPLETE):
         verdicts = tuple(
             replace(verdict, status=Status.INCONCLUSIVE, machine=_INCOMPLETE) for verdict in verdicts
@@ -86,6 +88,7 @@ def evaluate_folder(plan: Plan, folder: Path) -> StoredRun:
         kernel=started.kernel if started else "",
         verdicts=verdicts,
         status=overall(verdicts),
+        fault_cause=find_fault_cause(history, verdicts) if explains_fault else "",
         folder=folder,
         real_s=ended.real_s if ended else 0.0,
         impairments=impairments(

@@ -76,7 +76,8 @@ def run_warnings(outcome: Outcome) -> list[str]:
 
 
 def _review_lines(outcome: Outcome) -> list[str]:
-    return [*run_warnings(outcome), *map(str, outcome.accepted)]
+    cause = [f"cause: {outcome.fault_cause}"] if outcome.fault_cause else []
+    return [*cause, *run_warnings(outcome), *map(str, outcome.accepted)]
 
 
 def _assumption_lines(outcome: Outcome, *, show_all: bool) -> list[str]:
@@ -111,6 +112,7 @@ def data(outcome: Outcome) -> dict[str, Any]:
         "real_s": round(outcome.real_s, 3),
         "folder": str(outcome.folder) if outcome.folder else None,
         "error": str(outcome.error) if outcome.error else None,
+        **({"fault_cause": outcome.fault_cause} if outcome.fault_cause else {}),
         "impairments": outcome.impairments,
         "remarks": list(outcome.remarks),
         "retries": outcome.retries,
