@@ -19,10 +19,11 @@ from ..scenario.sections.switches import Switch
 from ..site.port_flags import enabled_flags
 from .model import Kind, Platform
 from .steps import Step, Steps, build_step
-from .substitution import TemplateValues, is_safe_name, quote_name
+from .substitution import TemplateValues, is_safe_acl_name, is_safe_name, quote_name
 
 MANUALLY = "make this change manually: "
 _PROTOCOLS = {number: name for name, number in PROTOCOL_NUMBERS.items()}
+_NAME_CHECKS = {"port": is_safe_name, "acl": is_safe_acl_name}
 _LAG_MODES = {"active": "active", "passive": "passive", "off": "on"}
 
 
@@ -56,14 +57,15 @@ def port_steps(platform: Platform | None, old: Switch, new: Switch) -> Steps:
     ):
         ways = platform.ways(edit.kind) if platform is not None and edit.kind is not None else ()
         values = {name: str(value) for name, value in edit.values.items()}
-        is_safe = all(is_safe_name(values[name]) for name in ("port", "acl") if name in values)
+        is_safe = all(check(values[name]) for name, check in _NAME_CHECKS.items() if name in values)
         if platform is not None and edit.kind is not None and ways and is_safe:
             steps.append(
                 build_step(platform, ways, TemplateValues(values=values), edit.kind, edit.description)
             )
         else:
             source = f" (see {quote_name(edit.line)})" if edit.line else ""
-            manual.append(f"{MANUALLY}{edit.description}{source}")
+            reason = "" if is_safe else "; no command is given, because a name has special characters"
+            manual.append(f"{MANUALLY}{edit.description}{source}{reason}")
     return Steps(steps=tuple(steps), without=tuple(manual))
 
 

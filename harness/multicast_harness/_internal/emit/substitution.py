@@ -45,10 +45,12 @@ ANY_ADDRESS = ""
 """The marker value for a querier that needs a source address but can use any address."""
 _VLAN_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
 _SAFE_NAME = re.compile(r"(?:[A-Za-z-]+ )?[A-Za-z0-9][A-Za-z0-9_./:-]*")
-"""Matches a port or ACL name that is safe to insert into a command.
+"""Matches a port name that is safe to insert into a command.
 
 One space is allowed, because some platforms put a space between the port type and the port number.
 """
+_ACL_NAME = re.compile(r"[A-Za-z0-9_(\[<*+@-][A-Za-z0-9_./:,()\[\]<>=*+@#%&~^-]*")
+"""Matches an ACL name that a switch reads as one word. Such a name never reaches a shell."""
 _TEXT = re.compile(r"[A-Za-z0-9 _.:/,-]+")
 
 
@@ -91,8 +93,13 @@ def quote_name(name: str) -> str:
 
 
 def is_safe_name(name: str) -> bool:
-    """Return whether a port or ACL name can be inserted into a command unchanged."""
+    """Return whether a port name can be inserted into a command unchanged."""
     return _SAFE_NAME.fullmatch(name) is not None
+
+
+def is_safe_acl_name(name: str) -> bool:
+    """Return whether an ACL name can be inserted into a switch command unchanged."""
+    return _ACL_NAME.fullmatch(name) is not None
 
 
 def is_port_number(name: str) -> bool:

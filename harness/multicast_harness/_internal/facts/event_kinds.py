@@ -23,6 +23,7 @@ class EventKind(Enum):
     CRYPTO_ERROR = "crypto-error"
     PACKET_REJECTED = "packet-rejected"
     FOREIGN_PACKET = "foreign-packet"
+    WRONG_INTERFACE = "wrong-interface"
     SOCKET_ERROR = "socket-error"
     JOIN_LIMIT = "join-limit"
     SEND_FAILED = "send-failed"
@@ -109,7 +110,7 @@ HOST_EVENTS = frozenset(
     {
         *(EventKind.ADAPTER_HANG, EventKind.CARRIER_LOST, EventKind.CARRIER_UP, EventKind.BOND_FAILOVER),
         *(EventKind.BRIDGE_LOOP, EventKind.CONNTRACK_FULL, EventKind.NEIGHBOUR_OVERFLOW),
-        *(EventKind.OUT_OF_MEMORY, EventKind.LOCKUP, EventKind.PANIC),
+        *(EventKind.OUT_OF_MEMORY, EventKind.LOCKUP, EventKind.PANIC, EventKind.WRONG_INTERFACE),
         *(EventKind.ADAPTER_RESET, EventKind.NETWORK_ERROR, EventKind.BOND_ERROR, EventKind.WARNING),
     }
 )

@@ -11,6 +11,8 @@ from . import DescribedFact
 from .canonical import parse_ip_address
 
 FRONT_ENDS = ("firewalld", "ufw")
+DISCOVERY_PORTS = {427: "SLP", 1900: "SSDP", 3702: "WS-Discovery", 5353: "mDNS", 5355: "LLMNR"}
+"""The UDP ports of the protocols in which a multicast request can have a unicast reply."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -86,3 +88,22 @@ class DropLogged(DescribedFact):
     def is_abnormal(self) -> bool:
         """Whether the drop needs an explanation. A dropped datagram to a group matters only for a flow."""
         return self.port is None or not any(a.is_multicast for a in parse_ip_address(self.destination))
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ReplyDropLogged(DescribedFact):
+    """Unicast datagrams from one of the ``DISCOVERY_PORTS`` that a host's firewall logged as dropped."""
+
+    source: str
+    source_port: int
+    destination: str
+    interface: str
+    times: int = 1
+
+    def describe(self) -> str:
+        """Describe the dropped replies."""
+        times = f" ({self.times} times)" if self.times > 1 else ""
+        return (
+            f"the firewall logged a drop of a unicast {DISCOVERY_PORTS[self.source_port]} reply from port "
+            f"{self.source_port} of {self.source}{times}"
+        )

@@ -171,6 +171,7 @@ _TEMPLATES = {
     K.CRYPTO_ERROR: "corosync could not decrypt or authenticate a packet{detail}",
     K.PACKET_REJECTED: "corosync rejected a packet{detail} because the running node list lacks its sender",
     K.FOREIGN_PACKET: "corosync received a packet{detail} in a foreign format",
+    K.WRONG_INTERFACE: "corosync received a packet{detail}",
     K.SEND_FAILED: "corosync could not send a packet{to_peer}{detail}",
     K.RETRANSMIT: "corosync requested the retransmission of lost messages",
     K.RECEIVE_FAILED: "corosync failed to receive messages although the token arrived",
@@ -241,7 +242,7 @@ _DETAILS = {
     **dict.fromkeys((K.WARNING, K.VRRP_CHECK_FAILED, K.VRRP_CHECK_PASSED), "{}"),
     **dict.fromkeys((K.NETWORK_STOPPED, K.NETWORK_STARTED, K.TRANSFER_STARTED, K.TRANSFER_ENDED), "{}"),
     K.ADAPTER_HANG: " with the {} driver",
-    **dict.fromkeys((K.MTU_REDUCED, K.MTU_RAISED), " {}"),
+    **dict.fromkeys((K.MTU_REDUCED, K.MTU_RAISED, K.WRONG_INTERFACE), " {}"),
     **dict.fromkeys((K.CRYPTO_ERROR, K.PACKET_REJECTED, K.FOREIGN_PACKET), " from {}"),
     **dict.fromkeys(
         (K.VRRP_MASTER, K.VRRP_BACKUP, K.VRRP_RESIGNED, K.VRRP_FAULT, K.VRRP_CONFLICT), " for {}"

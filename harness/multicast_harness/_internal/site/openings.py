@@ -288,6 +288,8 @@ def firewalld_commands(opening: Opening, zone: str, *, precedes_denials: bool) -
     elif ports:
         element = "source-port" if opening.is_source_port else "port"
         option, rich = f"{element}={ports}/{protocol}", f"{element} port={ports} protocol={protocol}"
+        if opening.is_source_port and opening.sources:
+            option, rich = "", f"family=ipv{opening.version} source address={opening.sources[0]} {rich}"
     else:
         option, rich = f"protocol={protocol}", f"protocol value={protocol}"
     if precedes_denials or not option:
@@ -303,7 +305,8 @@ def ufw_commands(opening: Opening, direction: str, interface: str = "") -> tuple
     if opening.protocol:
         rule += f" proto {opening.protocol_name}"
     if opening.ports:
-        rule += f" {'from' if opening.is_source_port else 'to'} any port {opening.port_range(':')}"
+        end = f"from {next(iter(opening.sources), 'any')}" if opening.is_source_port else "to any"
+        rule += f" {end} port {opening.port_range(':')}"
     elif opening.sources:
         rule += f" from {opening.sources[0]}"
     else:
@@ -335,6 +338,8 @@ def proxmox_commands(opening: Opening, direction: str) -> tuple[str, str]:
     else:
         match = f"--proto {_front_end_protocol(opening)}"
         match += f" --{opening.port_option(':')}" if opening.ports else ""
+        if opening.is_source_port and opening.sources:
+            match += f" --source {','.join(opening.sources)}"
     rules = "/nodes/$(hostname -s)/firewall/rules"
     return (
         f"pvesh create {rules} --type {direction} --action ACCEPT {match} --enable 1",

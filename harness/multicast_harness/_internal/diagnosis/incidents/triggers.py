@@ -50,7 +50,7 @@ _LOSSES = frozenset(
     }
 )
 """The events which show that packets were lost. Other incidents, such as a failed start, have no trigger."""
-_HOST_FAULTS = HOST_EVENTS - {K.CARRIER_UP, K.CARRIER_LOST}
+_HOST_FAULTS = HOST_EVENTS - {K.CARRIER_UP, K.CARRIER_LOST, K.WRONG_INTERFACE}
 """The kernel messages that can explain an incident. Carrier losses are graded as triggers instead."""
 _PRECEDENCE = (
     TriggerKind.NETWORK_RESTART,

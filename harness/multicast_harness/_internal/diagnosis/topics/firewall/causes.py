@@ -91,6 +91,20 @@ HOST_FIREWALL_MULTICAST = define(
     *predicted("host-firewall-multicast"),
 )  # fmt: skip
 
+HOST_FIREWALL_REPLIES = define(
+    KnownCause(
+        key="host-firewall-replies",
+        title="a host's firewall drops the unicast replies to multicast requests",
+        command="journalctl -kf | grep PROTO=UDP",
+        at="on the client",
+        tells="repeat the search for services; the firewall then logs more drops with the same source port",
+        remedy="allow UDP from the service's port on the responding devices to the client's ephemeral ports",
+    ),
+    rule(W.PROVES, firewalls.find_dropped_replies,
+         "connection tracking does not match a reply with a request to a group, and rules for IGMP or for "
+         "the group do not admit it"),
+)  # fmt: skip
+
 HOST_FIREWALL_CLUSTER_PORT = define(
     KnownCause(
         key="host-firewall-cluster-port",

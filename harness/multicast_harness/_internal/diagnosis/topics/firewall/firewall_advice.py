@@ -155,11 +155,14 @@ def _opening(flow: HostFlow) -> Opening:
         return Opening(version=flow.version, destinations=(ALL_GROUPS[flow.version],))
     if flow.purpose is Purpose.APPLICATION and not flow.port:
         return Opening(version=flow.version, destinations=(flow.destination,))
+    has_replies = flow.purpose in {Purpose.QDEVICE, Purpose.DISCOVERY}
     return Opening(
         version=flow.version,
         protocol=PROTOCOLS.get(flow.protocol) or int(flow.protocol),
         ports=(flow.port,) if flow.port else (),
-        is_source_port=flow.purpose is Purpose.QDEVICE and flow.destination_port == EPHEMERAL_PORT,
+        is_source_port=has_replies and flow.destination_port == EPHEMERAL_PORT,
+        # Without the address, any host could reach every UDP port by choosing this source port.
+        sources=(flow.source,) if flow.purpose is Purpose.DISCOVERY else (),
     )
 
 

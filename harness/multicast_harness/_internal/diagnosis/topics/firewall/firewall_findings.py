@@ -24,7 +24,7 @@ from multicast_harness._internal.facts import (
     Totem,
 )
 from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.firewall import DropLogged
+from multicast_harness._internal.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.hosts import UdpSocket
 from multicast_harness._internal.facts.names import join_names
@@ -35,7 +35,7 @@ from ..hosts.host_paths import Health, cluster_paths
 from ..hosts.host_state import host_states
 from ..vrrp.state import has_one_master
 from .firewall_advice import advise, format_remedy
-from .flows import DEFAULT_FLOWS, HostFlow, Purpose, discovery_flows, host_flows
+from .flows import DEFAULT_FLOWS, EPHEMERAL_PORT, HostFlow, Purpose, discovery_flows, host_flows
 from .host_firewall import Drop, HostFirewalls, host_firewalls
 
 BRIDGE_FILTERS = {"bridge-nf-call-iptables": 4, "bridge-nf-call-ip6tables": 6}
@@ -205,6 +205,44 @@ def _logged_purpose(case: FactIndex, entry: DropLogged) -> Purpose | None:
     addresses = [address for node in traffic.nodes for _, address in node.addresses]
     is_foreign = bool(addresses) and all(map(parse_ip_address, addresses)) and peer not in addresses
     return Purpose.CLUSTER if entry.port in ports and not is_foreign else None
+
+
+def find_dropped_replies(case: FactIndex) -> Iterator[RuleFinding | None]:
+    """Find logged drops of the replies to service discovery, unless the input concerns other traffic."""
+    traffic = case.traffic
+    entries = list(case.all(ReplyDropLogged))
+    if traffic.has_cluster or traffic.vrrp or traffic.vxlan or traffic.flows or case.pairs:
+        ports_in_use = {flow.port for flow in traffic.flows}
+        entries = [entry for entry in entries if entry.source_port in ports_in_use]
+    protocols = join_names(DISCOVERY_PORTS[entry.source_port] for entry in entries)
+    senders = join_names(f"port {entry.source_port} of {entry.source}" for entry in entries)
+    flows: dict[str, list[HostFlow]] = {}
+    for entry in entries:
+        flows.setdefault(entry.where, []).append(_reply_flow(entry))
+    advice = {host: advise(case, host, own) for host, own in flows.items()}
+    hosts, remedy = join_names(flows) or "a host", format_remedy(f"UDP from {senders}", advice)
+    for entry in entries:
+        finding = make_finding(
+            f"on {entry.where or 'a host'}, {entry.describe()}",
+            (entry,),
+            site=FaultSite(host=entry.where),
+            title=f"the firewall of {hosts} drops the unicast replies to {protocols} requests",
+            remedy=remedy,
+        )
+        own = advice[entry.where]
+        yield finding and replace(finding, commands=own.commands, undo=own.undo)
+
+
+def _reply_flow(entry: ReplyDropLogged) -> HostFlow:
+    return HostFlow(
+        purpose=Purpose.DISCOVERY,
+        protocol="udp",
+        source=entry.source,
+        destination=entry.destination,
+        source_port=entry.source_port,
+        destination_port=EPHEMERAL_PORT,
+        interface=entry.interface,
+    )
 
 
 def firewall_gaps(case: FactIndex) -> Iterator[Gap]:

@@ -39,6 +39,7 @@ class Purpose(Enum):
     QDEVICE = "the quorum device"
     VRRP = "VRRP"
     APPLICATION = "the application"
+    DISCOVERY = "service discovery"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

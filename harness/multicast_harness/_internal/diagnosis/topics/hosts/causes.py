@@ -179,6 +179,25 @@ NO_ROUTE = define(
             "unless a program selects an interface, the kernel uses the interface of the group's route"),
 )  # fmt: skip
 
+WRONG_INTERFACE = define(
+    KnownCause(
+        key="wrong-interface",
+        title="swapped cables or asymmetric routes deliver corosync's packets to the wrong interface",
+        command="ip -br link; ip neigh show; ip route show",
+        at="on the affected node and on the sender",
+        tells=(
+            "if the sender resolves the ring address to the MAC address of another interface, the cables are "
+            "swapped or both interfaces share a VLAN; otherwise, look for a route through the other network"
+        ),
+        remedy=(
+            "connect each interface to the network of its address, or correct the sender's route; if both "
+            "interfaces must share a VLAN, set arp_ignore to 1 and arp_announce to 2"
+        ),
+    ),
+    *graded(host_logs.find_wrong_interfaces,
+            "kronosnet accepts these packets, but the link then depends on the other interface"),
+)  # fmt: skip
+
 DUPLICATE_ADDRESS = define(
     KnownCause(
         key="duplicate-address",

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import shlex
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.diagnosis.cause_types import FaultSite
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
 from multicast_harness._internal.diagnosis.findings import RuleFinding, make_finding
+from multicast_harness._internal.diagnosis.graded_findings import Graded
 from multicast_harness._internal.diagnosis.incidents.alarms import subject_of
 from multicast_harness._internal.diagnosis.incidents.current_state import (
     ends_with_shutdown,
@@ -15,7 +17,7 @@ from multicast_harness._internal.diagnosis.incidents.current_state import (
 )
 from multicast_harness._internal.diagnosis.incidents.scope import is_deliberate_fencing
 from multicast_harness._internal.diagnosis.incidents.types import Incident, Scope
-from multicast_harness._internal.diagnosis.rule_types import Find
+from multicast_harness._internal.diagnosis.rule_types import Find, Weight
 from multicast_harness._internal.facts import ClusterSeen
 from multicast_harness._internal.facts.event_kinds import (
     HOST_EVENTS,
@@ -56,7 +58,7 @@ _MAX_WARNINGS = 3
 _SHARED_FAULTS = frozenset({K.BRIDGE_LOOP})
 
 
-def find_kernel_events(*kinds: EventKind, is_decisive: bool = True) -> Find:
+def find_kernel_events(*kinds: EventKind, is_decisive: bool = True) -> Callable[[FactIndex], Findings]:
     """Return a check that finds kernel messages logged during a current incident.
 
     A message is decisive if it comes from the suspected node and occurs only during failures. In an excerpt,
@@ -81,6 +83,14 @@ def find_kernel_events(*kinds: EventKind, is_decisive: bool = True) -> Find:
             yield _finding(case, [event for event in found if (event.where, event.interface) == place])
 
     return find
+
+
+def find_wrong_interfaces(case: FactIndex) -> Iterator[Graded]:
+    """Find packets that kronosnet received on the wrong interface. They alone do not explain an outage."""
+    weight = Weight.SUGGESTS if case.has_symptoms or case.timeline.current else Weight.POINTS
+    for is_decisive in (True, False):
+        for finding in filter(None, find_kernel_events(K.WRONG_INTERFACE, is_decisive=is_decisive)(case)):
+            yield weight, finding
 
 
 def _may_coincide(case: FactIndex, event: LogEvent) -> bool:

@@ -15,7 +15,7 @@ from ipaddress import ip_address
 from multicast_harness._internal.diagnosis.flow_inference import is_group
 from multicast_harness._internal.facts import Family, Filtered, HostFilter
 from multicast_harness._internal.facts.canonical import parse_ip_address
-from multicast_harness._internal.facts.firewall import DropLogged
+from multicast_harness._internal.facts.firewall import DISCOVERY_PORTS, DropLogged, ReplyDropLogged
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 
@@ -33,6 +33,7 @@ _ROUTING_PROTOCOLS = frozenset({"103", "PIM", "89", "OSPF"})
 _CLUSTER_PORT = re.compile(r"\bDPT=(540[3-9]|541[0-2])\b")
 """Matches a firewall log entry whose destination port belongs to corosync-qnetd or corosync."""
 _ANY_PORT = re.compile(r"\bDPT=(\d{1,5})\b")
+_SOURCE_PORT = re.compile(r"\bSPT=(\d{1,5})\b")
 _TUNNEL_PORT = re.compile(r"\bDPT=(?:4789|8472)\b")
 _OUTBOUND = {Filtered.IGMP: Filtered.REPORTS, Filtered.MULTICAST: Filtered.SENT}
 _DISCOVERY_GROUPS = frozenset(
@@ -53,7 +54,7 @@ class _LoggedPackets:
 
 def _log(sheet: ParseContext) -> None:
     seen: dict[tuple[Family, Filtered, str, str], _LoggedPackets] = {}
-    others: dict[DropLogged, list[Line]] = {}
+    others: dict[DropLogged | ReplyDropLogged, list[Line]] = {}
     for line in sheet.block.lines:
         match = _PACKET.match(line.text)
         if match is None:
@@ -63,7 +64,8 @@ def _log(sheet: ParseContext) -> None:
         host, prefix = _prefix(match["before"])
         if _ACCEPTS.search(prefix):
             continue
-        if (drop := _logged_drop(match, host or sheet.block.host)) is not None:
+        where = host or sheet.block.host
+        if drop := _logged_drop(match, where) or _logged_reply(match, where):
             others.setdefault(drop, []).append(line)
         if traffic is None:
             if match["protocol"].upper() in _ROUTING_PROTOCOLS or _TUNNEL_PORT.search(match["rest"]):
@@ -101,6 +103,26 @@ def _logged_drop(match: re.Match[str], host: str) -> DropLogged | None:
         destination=_normalised(match["target"]),
         port=int(port[1]) if port else None,
         is_outgoing=bool(match["out"] and not match["in"]),
+    )
+
+
+def _logged_reply(match: re.Match[str], host: str) -> ReplyDropLogged | None:
+    """Return a fact for an incoming unicast datagram from the port of a discovery protocol."""
+    port = _SOURCE_PORT.search(match["rest"])
+    if match["protocol"].upper() not in {"UDP", "17"} or port is None or int(port[1]) not in DISCOVERY_PORTS:
+        return None
+    is_broadcast = "MAC=ff:ff:ff:ff:ff:ff" in match[0] or match["target"] == "255.255.255.255"
+    source = next(iter(parse_ip_address(match["source"])), None)
+    if source is None or match["out"] or is_group(match["target"]) or is_broadcast:
+        return None
+    if source.version == 4 and source.is_global:
+        return None  # Scans and reflected floods from the Internet use the same source ports.
+    return ReplyDropLogged(
+        where=host,
+        source=str(source).partition("%")[0],
+        source_port=int(port[1]),
+        destination=_normalised(match["target"]),
+        interface=match["in"],
     )
 
 

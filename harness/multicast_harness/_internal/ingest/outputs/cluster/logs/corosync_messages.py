@@ -21,6 +21,7 @@ from multicast_harness._internal.site.corosync_messages import NODE_IDS, PEER_LI
 from .rules import BANNER, Handling, routine, rule, warning
 
 _ADDRESS = r"(?P<address>[0-9A-Fa-f.:]{3,45})"
+_INTERFACES = r"on i/f (?P<used>[\w.-]{1,15}) when expected (?:i/f )?(?P<interface>[\w.-]{1,15})"
 _SOCKET_CALL = (
     r"(?:bind token socket failed|(?:\w+: )?Unable to bind |join ipv[46] multicast group failed"
     r"|cannot select interface for multicast|Could not create socket for new member)"
@@ -49,10 +50,18 @@ _LINKS = (
         rf"pmtud: PMTUD link change for {PEER_LINK} from (?P<old>\d{{1,6}}) to (?P<new>\d{{1,6}})",
         detail="from {old} to {new}",
     ),
-    # Neither message shows that traffic was lost. Since kronosnet 1.31, the second is only a trace message.
-    *warning(
-        "kronosnet", r"pmtud: Aborting PMTUD process: Too many", r"udp: Received packet .* when expected "
+    # kronosnet accepts these packets. Release 1.30 logs a warning, and later releases a trace message.
+    *rule(
+        K.WRONG_INTERFACE,
+        rf"udp: Received packet from {_ADDRESS}(?:%\S+)? (?:to \S+ )?{_INTERFACES}",
+        detail="from {address} on {used} instead of {interface}",
     ),
+    *rule(
+        K.WRONG_INTERFACE, rf"udp: Received packet {_INTERFACES}", detail="on {used} instead of {interface}"
+    ),
+    *rule(K.WRONG_INTERFACE, r"udp: Received packet .* when expected ", detail="on the wrong interface"),
+    # This message does not show that traffic was lost.
+    *warning("kronosnet", r"pmtud: Aborting PMTUD process: Too many"),
 )
 
 _PACKETS = (
