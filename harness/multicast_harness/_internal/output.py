@@ -43,6 +43,8 @@ class FolderFile:
 
     content: str | bytes
     mode: int = 0o644
+    is_link: bool = False
+    """Whether this is a symbolic link, whose ``content`` is its target."""
 
 
 class OverwriteError(HostError):
@@ -169,7 +171,8 @@ def write_output_folder(
     check_output_folder(path, inputs=inputs, option=option)
     for name in files:
         relative = PurePosixPath(name)
-        if relative.is_absolute() or ".." in relative.parts or not name.isprintable():
+        is_below_file = any(str(parent) in files for parent in relative.parents)
+        if relative.is_absolute() or ".." in relative.parts or is_below_file or not name.isprintable():
             raise HostError(f"{name!r} is not a valid name for a file in {path}", "rename it in the input")
     target = path.resolve()
     staging = target.parent / f".mcast-{os.urandom(6).hex()}.tmp"
@@ -193,9 +196,13 @@ def _fill_folder(folder: Path, files: Mapping[str, FolderFile]) -> None:
     for name, file in files.items():
         path = folder / name
         path.parent.mkdir(parents=True, exist_ok=True)
-        path.touch(file.mode, exist_ok=False)
         content = file.content
-        path.write_bytes(content.encode("utf-8", "backslashreplace") if isinstance(content, str) else content)
+        data = content.encode("utf-8", "backslashreplace") if isinstance(content, str) else content
+        if file.is_link:
+            path.symlink_to(os.fsdecode(data))
+        else:
+            path.touch(file.mode, exist_ok=False)
+            path.write_bytes(data)
         manifest.append(f"{_manifest_line(folder, path)}\n")
     (folder / MANIFEST).write_text("".join(manifest), encoding="utf-8")
 
@@ -208,7 +215,9 @@ def _find_foreign_file(folder: Path) -> Path | None:
         listed = set(manifest.read_text(encoding="utf-8", errors="replace").splitlines())
     for path in folder.rglob("*"):
         if path.is_symlink():
-            return path
+            if _manifest_line(folder, path) not in listed:
+                return path
+            continue
         if path == manifest or path.is_dir():
             continue
         if not listed or not path.is_file() or _manifest_line(folder, path) not in listed:
@@ -217,6 +226,8 @@ def _find_foreign_file(folder: Path) -> Path | None:
 
 
 def _manifest_line(folder: Path, path: Path) -> str:
+    if path.is_symlink():  # sha256sum ignores comments.
+        return f"# {path.relative_to(folder).as_posix()} -> {path.readlink()}"
     with path.open("rb") as file:
         checksum = hashlib.file_digest(file, "sha256").hexdigest()
     return f"{checksum}  {path.relative_to(folder).as_posix()}"

@@ -54,7 +54,8 @@ def open_inputs(names: Iterable[str | os.PathLike[str]], *, skip_damaged: bool =
     others = f" (and {len(listing.secrets) - 1} similar)" if listing.secrets[1:] else ""
     notes = (f"{name}: keys and password files are not read{others}" for name in listing.secrets[:1])
     unread = (gap for gap in listing.unread if not _is_irrelevant(gap.name, listing))
-    return _merge([*parts, Inputs(unread=tuple(unread), notes=tuple(notes))])
+    merged = _merge([*parts, Inputs(unread=tuple(unread), notes=tuple(notes))])
+    return replace(merged, links=tuple(listing.links.items()))
 
 
 def _is_irrelevant(name: str, listing: Listing) -> bool:

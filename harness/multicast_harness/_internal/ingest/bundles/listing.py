@@ -64,6 +64,7 @@ class Listing:
         self.heads: dict[str, bytes] = {}
         self.unread: list[Unread] = []
         self.secrets: list[str] = []
+        self.links: dict[str, str] = {}
         self.sosreports: dict[str, int] = {}
         """The number of skipped files of each sosreport."""
         self._store = content.Store()
@@ -136,6 +137,8 @@ class Listing:
         while pending:
             name, path = pending.pop()
             try:
+                if path.is_symlink():
+                    self.links[name] = path.readlink().as_posix()
                 is_outside = path.is_symlink() and not Path(os.path.realpath(path)).is_relative_to(real_root)
                 if is_outside or not path.is_dir():
                     if self._is_wanted(name):
@@ -188,6 +191,11 @@ class Listing:
     def _add_path(self, name: str, path: Path) -> None:
         with path.open("rb") as stream:
             self._add_stream(name, stream, 0, path if path.is_file() else None)
+            self._set_mode(name, os.fstat(stream.fileno()).st_mode)
+
+    def _set_mode(self, name: str, mode: int) -> None:
+        if mode and name in self.files:
+            self.files[name] = replace(self.files[name], mode=mode & 0o777)
 
     def _add_stream(self, name: str, source: IO[bytes], depth: int, path: Path | None = None) -> None:
         """Add a file or the files of an archive. ``path`` is given if the file can be opened again."""
@@ -238,12 +246,15 @@ class Listing:
                 name = _entry_name(archive, header.name)
                 if not self._admits(archive, name, header.size, is_folder=header.isdir()):
                     continue
+                if header.issym():
+                    self.links[name] = header.linkname
                 if header.issym() or header.islnk():
                     folder = posixpath.dirname(header.name) if header.issym() else ""
                     links[name] = _link_target(archive, folder, header.linkname)
                 elif header.isreg() and (file := tar.extractfile(header)) is not None:
                     with self.isolated(name):
                         self._add_stream(name, file, depth)
+                    self._set_mode(name, header.mode)
                 else:
                     self._skip(name, "the path is not a regular file")
         while chunk := stream.read(content.CHUNK_BYTES):  # The checksum is at the end of the stream.
@@ -265,10 +276,12 @@ class Listing:
                     with package.open(entry) as file:
                         if stat.S_ISLNK(entry.external_attr >> 16):
                             target = file.read(_MAX_NAME_LENGTH).decode(errors="replace")
+                            self.links[name] = target
                             links[name] = _link_target(archive, posixpath.dirname(path), target)
                         else:
                             with self.isolated(name):
                                 self._add_stream(name, file, depth)
+                            self._set_mode(name, entry.external_attr >> 16)
         except (NotImplementedError, ValueError) as error:
             raise InputFileError(
                 f"{archive} cannot be read ({error}); extract it and pass the folder"

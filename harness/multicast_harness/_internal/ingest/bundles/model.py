@@ -62,6 +62,8 @@ class Member:
     """The possible platforms of a configuration, if its origin narrows them down."""
     is_named: bool = False
     """Whether the user named this file directly, instead of a folder or an archive that contains it."""
+    mode: int | None = field(default=None, compare=False)
+    """The permission bits, if the folder or the archive records them."""
 
     @property
     def collected_at(self) -> datetime | None:
@@ -146,6 +148,8 @@ class Inputs:
     """The parts of reports that configure the network, but have no parser. They can only be compared."""
     kernel_state: tuple[Member, ...] = ()
     """The parts of snapshots that only a replica reads."""
+    links: tuple[tuple[str, str], ...] = ()
+    """The name and the target of each symbolic link, whether or not it was followed."""
 
     @property
     def assumptions(self) -> tuple[Assumption, ...]:
