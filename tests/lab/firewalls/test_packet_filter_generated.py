@@ -1,12 +1,25 @@
-"""Generated rules of both syntaxes: the kernel and the evaluator say the same of every packet."""
+"""Generated rules of both syntaxes: the kernel, the model, the needs and the diagnosis agree."""
+
+import subprocess
+import tempfile
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from multicast_harness._internal.diagnosis.fact_index import FactIndex
+from multicast_harness._internal.diagnosis.topics.firewall.flows import HostFlow, Purpose
+from multicast_harness._internal.diagnosis.topics.firewall.host_firewall import host_firewalls
+from multicast_harness._internal.engine.netns.linux.namespaces import inside
+from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.ingest.node_firewalls import SiteFirewalls, compile_node_firewall
+from multicast_harness._internal.ingest.outputs.read import read
+from multicast_harness._internal.net.protocols.firewall.outcomes import Extent
+from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.plan.settings.firewall import read_rules
 
-from tests.lab.firewall_stage import firewall_stage
-from tests.lab.firewalls.rule_comparison import MARKERS, differences, in_chain
+from tests.lab.firewall_stage import OWN, firewall_stage
+from tests.lab.firewalls.rule_comparison import MARKERS, PACKETS, differences, in_chain
 from tests.lab.firewalls.rule_strategies import (
     matches,
 )
@@ -24,6 +37,54 @@ EXAMPLES = settings(
 def stage():
     with firewall_stage() as made:
         yield made
+
+
+def load_callers(stage, listings):
+    """Return the kernel's rules as the needs read them from files, and as the diagnosis reads a paste."""
+    paste = ""
+    with tempfile.TemporaryDirectory() as folder:
+        files = {"network/interfaces": "auto eth0\niface eth0 inet static\n  address 10.0.0.2/24\n"}
+        for name, command in listings.items():
+            with inside(stage._fabric.host_fd(OWN)):
+                files[name] = subprocess.check_output(command.split(), text=True, timeout=30)
+            paste += f"root@{OWN}:~# {command}\n{files[name]}"
+        for name, text in files.items():
+            path = Path(folder, OWN, "etc", name)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text)
+        site = load_site([Path(folder)])
+        own, host = SiteFirewalls(site, [OWN]).of(OWN), site.hosts[0].device
+        of_needs = compile_node_firewall(None, own, node=OWN, host=host, cluster=None, management=None)
+    return of_needs, host_firewalls(FactIndex(read(paste).facts))[OWN]
+
+
+def flow_of(packet, direction):
+    return HostFlow(
+        purpose=Purpose.GROUP,
+        is_outgoing=direction is Direction.OUT,
+        protocol=str(packet.protocol),
+        source=str(packet.source),
+        destination=str(packet.destination),
+        source_port=packet.source_port,
+        destination_port=packet.destination_port,
+        message_type=packet.message_type,
+        ttl=packet.hops,
+        size=packet.size,
+        interface=packet.interface,
+    )
+
+
+def assert_callers_agree(stage, listings):
+    """Check that the needs and the diagnosis drop the same share of each flow, and agree with the kernel."""
+    of_needs, of_diagnosis = load_callers(stage, listings)
+    for direction, all_packets in PACKETS.items():
+        # A pasted ruleset does not show the broadcast address of the subnet.
+        packets = [packet for packet in all_packets if str(packet.destination) != "10.0.0.255"]
+        for packet, passed in zip(packets, stage.passed(direction, packets), strict=True):
+            assert of_needs.decide(direction, packet).passes is passed, packet
+            partial = {extent for extent, _ in of_needs.partial_drops(direction, packet)}
+            drop = of_diagnosis.drop(flow_of(packet, direction))
+            assert ({drop.extent} if drop else set()) == (partial if passed else {Extent.ALL}), packet
 
 
 def rules(version):
@@ -68,6 +129,7 @@ def test_evaluator_matches_generated_iptables_rules(stage, four, six):
         for command in read_rules(tool, line)
     )
     assert differences(stage, commands) == []
+    assert_callers_agree(stage, {"iptables/rules.v4": "iptables-save", "iptables/rules.v6": "ip6tables-save"})
 
 
 def values(*words):
@@ -133,3 +195,4 @@ def test_evaluator_matches_generated_nft_rules(stage, first, called, hook, polic
     chain = "chain d {\n" + "".join(f"  {rule}\n" for rule in ends) + " }"
     text = in_chain("\n  ".join(first), hook=hook, policy=policy, before=chain)
     assert differences(stage, read_rules("nft", text)) == []
+    assert_callers_agree(stage, {"nftables.conf": "nft list ruleset"})

@@ -1,10 +1,14 @@
-"""A new corosync link that crosses an unchanged limit in a firewall."""
+"""Cluster traffic that crosses an unchanged limit in a firewall."""
+
+import shutil
 
 import pytest
 from multicast_harness import check_change
+from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.errors import ExitCode
 
-from support.sites.editing import sub, write
+from support.sites.editing import Files, sub, write
+from support.sites.layouts import LAYOUTS
 
 pytestmark = pytest.mark.slow
 
@@ -34,3 +38,14 @@ def test_new_link_is_unverified_only_if_a_limit_applies_to_it(edit_cluster, rule
 
     assert report.exit_code is (ExitCode.UNVERIFIED if is_limited else ExitCode.PASSED)
     assert [doubt.line for doubt in report.unverified] == ([3] if is_limited else [])
+
+
+@pytest.mark.parametrize(("protocol", "health"), [("igmp", Health.UNKNOWN), ("icmp", Health.HEALTHY)])
+def test_multicast_is_uncertain_if_a_limit_applies_to_the_queries(tmp_path, protocol, health):
+    site = shutil.copytree(LAYOUTS / "pve5-multicast", tmp_path / "site")
+    rules = f"-A INPUT -p {protocol} -m limit --limit 1/hour -j ACCEPT\n-A INPUT -p {protocol} -j DROP\n"
+    write("pve1/etc/iptables/rules.v4", f"*filter\n:INPUT ACCEPT [0:0]\n{rules}COMMIT\n")(Files(site))
+
+    report = check_change(site, shutil.copytree(site, tmp_path / "new"))
+
+    assert {need.after.name: need.after.health for need in report.needs}["link0"] is health

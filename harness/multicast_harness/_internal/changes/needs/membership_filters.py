@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Address, IPv6Address
+from ipaddress import IPv6Address
 
 from multicast_harness._internal.ingest.node_firewalls import Decision, NodeFirewall
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
-from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, IGMP, Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.devices import FirewallCommand
+from multicast_harness._internal.plan.types.filtering import query_packet, report_packet
 
-_IGMP_QUERY, _IGMPV2_REPORT, _IGMPV3_REPORT = 0x11, 0x16, 0x22
-_MLD_QUERY, _MLDV1_REPORT, _MLDV2_REPORT = 130, 131, 143
-_IGMP_SIZE, _MLD_SIZE = 32, 72
 _LINK_LOCAL = IPv6Address("fe80::1")
 
 
@@ -44,6 +42,9 @@ def membership_filter(
             decision = firewall.decide(direction, packet, ports)
             if not decision.passes and address.interface not in host.device.bridges:
                 decision = replace(decision, passes=None)  # A VLAN tag can change which rules match.
+        if decision.passes:
+            for _, limit in firewall.partial_drops(direction, packet):
+                decision = replace(limit, passes=None)
         if not decision.passes:
             commands.append(_drop_command(direction, packet))
             drops.append((direction, decision))
@@ -72,33 +73,14 @@ def membership_messages(
     address: OwnAddress, group: Address, query_sources: Sequence[Address]
 ) -> Iterator[tuple[Direction, Packet]]:
     """Yield a general query from each source, and a report of each protocol version."""
-    reports: dict[int, Address]
-    if group.version == 4:
-        query = Packet(
-            protocol=IGMP,
-            source=address.value.ip,
-            destination=IPv4Address("224.0.0.1"),
-            message_type=_IGMP_QUERY,
-            size=_IGMP_SIZE,
-            interface=address.interface,
-        )
-        reports = {_IGMPV2_REPORT: group, _IGMPV3_REPORT: IPv4Address("224.0.0.22")}
-    else:
-        query = Packet(
-            protocol=ICMPV6,
-            source=_LINK_LOCAL,
-            destination=IPv6Address("ff02::1"),
-            message_type=_MLD_QUERY,
-            size=_MLD_SIZE,
-            interface=address.interface,
-            hop_by_hop=True,
-        )
-        reports = {_MLDV1_REPORT: group, _MLDV2_REPORT: IPv6Address("ff02::16")}
     for source in query_sources:
         if source.version == group.version:
-            yield Direction.IN, replace(query, source=source)
-    for message_type, destination in reports.items():
-        yield Direction.OUT, replace(query, destination=destination, message_type=message_type)
+            yield Direction.IN, replace(query_packet(source), interface=address.interface)
+    for records in (False, True):
+        report = report_packet(
+            address.value.ip if group.version == 4 else _LINK_LOCAL, group, records=records
+        )
+        yield Direction.OUT, replace(report, interface=address.interface)
 
 
 def _drop_command(direction: Direction, packet: Packet) -> FirewallCommand:

@@ -26,6 +26,8 @@ _MESSAGE_TYPES = {4: (0x11, 0x16, 0x22), 6: (130, 131, 143)}
 
 Each tuple holds the types of a query, a single-group report, and an IGMPv3 or MLDv2 report.
 """
+_MESSAGE_SIZES = {0x11: 32, 0x16: 32, 0x22: 40, 130: 72, 131: 72, 143: 76}
+"""The smallest IP packet of each message type, including its Router Alert option."""
 _ALL_HOSTS: dict[int, Address] = {4: IPv4Address("224.0.0.1"), 6: IPv6Address("ff02::1")}
 _ALL_ROUTERS: dict[int, Address] = {4: IPv4Address("224.0.0.22"), 6: IPv6Address("ff02::16")}
 _packet_in = lru_cache(maxsize=64)(packet_from_frame)
@@ -71,6 +73,7 @@ def _message(source: Address, destination: Address, message_type: int) -> Packet
         source=source,
         destination=destination,
         message_type=message_type,
+        size=_MESSAGE_SIZES[message_type],
         hop_by_hop=is_mld,
     )
 
