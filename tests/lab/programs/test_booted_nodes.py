@@ -120,6 +120,13 @@ def test_reboot_and_crash_keep_files_and_lose_unsaved_settings(tmp_path, backend
         node.reboot()
         assert node.run("cat", QUERIER).stdout == "0\n"
         node.run("ping", "-c1", "peer")
+        program = node.start(
+            "sh", "-c", "su - -c 'setsid -f sleep 777'; cat /proc/self/cgroup; exec sleep 600"
+        )
+        program.wait_for("^0::/init.scope", within=60)
+        lab.wait_until(lambda: node.run("pgrep", "-f", "^sleep 777", check=False).stdout, within=60)
+        program.kill()
+        lab.wait_until(lambda: not node.run("pgrep", "-f", "^sleep 777", check=False).stdout, within=60)
         node.run("cp", node.folder / "saved", "/etc/network/interfaces")
         assert not lab.boot_errors
         node.run("tee", "/etc/modules-load.d/bridge.conf", input="br_netfilter")

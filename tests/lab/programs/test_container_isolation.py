@@ -6,6 +6,7 @@ from pathlib import PurePath
 import pytest
 from multicast_harness import LabFailure, open_lab, run_scenario
 from multicast_harness._internal.analysis.observations.model import KILLED_WITH_PROCESS_1
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.common.programs import ProgramStartError
 from multicast_harness._internal.errors import ExitCode
 
@@ -43,10 +44,10 @@ expect:
   - {prints: client, line: outage, after: dies}
 """
 IDLE = "echo ready; exec sleep 600"
-# The first daemon leaves its parent, session and environment. The second one resets its limits, as su does.
+# The first daemon leaves its parent, session and environment. The second one creates a namespace.
 DAEMONS = """
-(busybox setsid busybox env -i /bin/sh -c 'echo daemon $$; exec /bin/sleep 600' &)
-prlimit --locks=unlimited busybox setsid sh -c 'echo daemon $$; exec sleep 600' &
+(prlimit --locks=unlimited busybox setsid busybox env -i /bin/sh -c 'echo daemon $$; exec /bin/sleep 600' &)
+${WRAPPER-unshare --cgroup} busybox setsid sh -c 'echo daemon $$; exec sleep 600' &
 wait
 """
 
@@ -55,7 +56,7 @@ wait
 def project(tmp_path_factory):
     folder = tmp_path_factory.mktemp("containers")
     layer = {
-        **program_layer("sh", "cat", "sleep", "prlimit", "tini", "busybox"),
+        **program_layer("sh", "cat", "sleep", "prlimit", "unshare", "tini", "busybox"),
         "www/index.html": b"served\n",
         "app.log": PurePath("/proc/1/fd/1"),
     }
@@ -109,7 +110,8 @@ def test_killing_the_only_server_behind_an_init_causes_an_outage(project, kernel
 def test_pause_and_kill_reach_all_descendants(lab):
     for name, argv in {"n1": (), "n2": ("sh", "-c", DAEMONS), "plain": ("sh", "-c", DAEMONS)}.items():
         node = lab.nodes[name]
-        program = node.start(*argv, env={"SCRIPT": DAEMONS})
+        # The command of an image may not create namespaces.
+        program = node.start(*argv, env={} if argv else {"SCRIPT": DAEMONS, "WRAPPER": ""})
         processes = daemons_of(program) + daemons_of(node.start("sh", "-c", DAEMONS, may_exit=True))
         wait_for_states(lab, node, processes, "SSSS")
         program.pause()
@@ -121,6 +123,17 @@ def test_pause_and_kill_reach_all_descendants(lab):
         wait_for_states(lab, node, processes, "SSSS")
         program.kill()
         wait_for_states(lab, node, processes, "SS" if argv else "")
+    assert AssumptionCode.SIGNAL_INCOMPLETE not in {item.code for item in lab.assumptions}
+
+
+def test_daemon_of_unknown_origin_causes_an_assumption(lab):
+    script = "(unshare --cgroup busybox setsid sh -c 'echo detached; exec sleep 600' &); " + IDLE
+    program = lab.nodes["plain"].start("sh", "-c", script)
+    program.wait_for("detached|ready", within=20)
+    program.wait_for("detached|ready", within=20)
+    program.kill()
+    doubts = [item for item in lab.assumptions if item.code is AssumptionCode.SIGNAL_INCOMPLETE]
+    assert [item.parameter("node") for item in doubts] == ["plain"]
 
 
 def test_node_sees_only_its_own_processes(lab):

@@ -545,6 +545,11 @@ class ProgramOutput(ProgramRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class SignalIncomplete(ProgramRecord):
+    """A user program was killed or paused, but the lab could not identify all of its descendants."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ProgramExited(ProgramRecord):
     """A user program exited. If it was killed by a signal, ``status`` is the negated signal number.
 

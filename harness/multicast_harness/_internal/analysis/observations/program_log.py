@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.terminal import replace_unprintable, strip_sequences
 from multicast_harness._internal.text import count
-from .model import ProgramExited, ProgramOutput, ProgramRecord, ProgramStarted, StepExecuted
+from .model import ProgramExited, ProgramOutput, ProgramRecord, ProgramStarted, SignalIncomplete, StepExecuted
 from .phrases import format_time
 
 _WIDTH = 200
@@ -45,6 +45,7 @@ class ProgramLog:
 
     def __init__(self) -> None:
         self.executions: list[Execution] = []
+        self.incomplete_signals: list[SignalIncomplete] = []
         self._latest: dict[tuple[str, str], Execution] = {}
 
     def add(self, record: ProgramRecord) -> None:
@@ -59,6 +60,8 @@ class ProgramLog:
             execution.add(record)
         elif isinstance(record, ProgramExited):
             execution.exited = record
+        elif isinstance(record, SignalIncomplete):
+            self.incomplete_signals.append(record)
 
     def started_on(self, host: str, until_s: float) -> tuple[str, ...]:
         """Return the programs that a host has started so far, and that may therefore have changed its state.

@@ -44,6 +44,7 @@ from .crashes import merge_assumptions
 from .host_load import end_time_s
 from .model import Status, Verdict
 from .paths import networks_until
+from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
@@ -86,6 +87,7 @@ class Selector:
         if verdict.status is Status.PASSED:
             tool = _tool_of(self._plan, verdict.expectation)
             found += tuple(static_route_assumptions(self._history, verdict.expectation, tool))
+            found += tuple(neighbour_expiry_assumptions(self._history, verdict.expectation))
         return replace(verdict, assumptions=found)
 
     def _races_of(self, verdict: Verdict) -> Iterator[Assumption]:
@@ -145,6 +147,7 @@ class Selector:
                 self._history, subject, self._fragmented, is_predicted=self._is_predicted
             )
         selected += self._boot_errors()
+        selected += self._incomplete_signals(end_time_s(expectation))
         return tuple(dict.fromkeys((*selected, *self._bypassed_routers(end_time_s(expectation)))))
 
     def _boot_errors(self) -> Iterator[Assumption]:
@@ -153,6 +156,18 @@ class Selector:
             yield AssumptionCode.BOOT_ERROR.assumption(
                 file=str(self._plan.file), reason=error.describe(), node=error.host, subject=error.unit
             )
+
+    def _incomplete_signals(self, until_s: float) -> Iterator[Assumption]:
+        """Yield an assumption for each killed or paused program whose daemons may have kept running."""
+        for record in self._history.programs.incomplete_signals:
+            if record.at_s <= until_s:
+                reason = (
+                    f"a daemon of {record.program} on {record.host} may have kept running when the "
+                    "program was killed or paused; crash or pause the node instead"
+                )
+                yield AssumptionCode.SIGNAL_INCOMPLETE.assumption(
+                    file=str(self._plan.file), reason=reason, node=record.host, subject=record.program
+                )
 
     def _bypassed_routers(self, until_s: float) -> Iterator[Assumption]:
         """Yield an assumption for each router whose kernel has more state than the lab's forwarding uses."""

@@ -15,7 +15,7 @@ import signal
 import socket
 import stat
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -24,11 +24,10 @@ from multicast_harness._internal.engine.control.image_process import ImageProces
 from multicast_harness._internal.engine.control.local_exec import CGROUP_MEMBERS, join_namespaces
 from multicast_harness._internal.net.sockets import system_calls as kernel
 from . import channel, kernel_folders, spawning
-from .process_table import status_field
+from .process_table import create_label, is_exiting, status_field
 
 _PLACEHOLDER_NAME = b"mcast-init"
-_FLAGS_FIELD, _ARGUMENTS_START_FIELD, _ENVIRONMENT_END_FIELD = 9, 48, 51
-_PF_EXITING = 0x4
+_ARGUMENTS_START_FIELD, _ENVIRONMENT_END_FIELD = 48, 51
 
 
 class Container:
@@ -42,29 +41,29 @@ class Container:
         self.has_command = False
         self.has_old_image = False
         """Whether another image has been installed since process 1 started."""
+        self.label = create_label()
+        self._root_members: int | None = None
         with _children_in(None):
             self.pid, self._channel = spawning.fork(partial(self._run_placeholder, console, cgroup))
         self.namespaces = _receive_namespaces(self._channel, self._kinds)
         """The descriptors that a program must join in addition to those of the sandbox."""
         self.pidfd = kernel.pidfd_open(self.pid)
         if cgroup is not None:
+            self.label = os.fstat(self.namespaces["cgroup"]).st_ino
+            self._root_members = os.open("cgroup.procs", os.O_WRONLY, dir_fd=cgroup)
             os.mkdir("init.scope", dir_fd=cgroup)  # systemd moves itself there
             self.namespaces[CGROUP_MEMBERS] = os.open("init.scope/cgroup.procs", os.O_WRONLY, dir_fd=cgroup)
 
     def close(self) -> None:
         """Release the descriptors. The processes keep running."""
         self._channel.close()
-        for descriptor in (self.pidfd, *self.namespaces.values()):
-            os.close(descriptor)
+        for descriptor in (self.pidfd, self._root_members, *self.namespaces.values()):
+            if descriptor is not None:
+                os.close(descriptor)
 
     def is_running(self) -> bool:
         """Return whether process 1 has not begun to exit. Its exit is reported only after all other exits."""
-        with suppress(OSError):
-            for thread in Path(f"/proc/{self.pid}/task").iterdir():
-                with suppress(OSError):
-                    if not status_field((thread / "stat").read_bytes(), _FLAGS_FIELD) & _PF_EXITING:
-                        return not kernel.wait_readable(self.pidfd, 0)  # the ID may have been reused
-        return False
+        return not is_exiting(self.pid) and not kernel.wait_readable(self.pidfd, 0)  # the ID may be reused
 
     def run_command(self, argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
         """Make process 1 execute a command, and return its process ID."""
@@ -74,26 +73,36 @@ class Container:
         self.has_command = True
         return self.pid
 
-    def spawn(self, argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
-        """Start a program beside process 1, in its own process group, and return its process ID."""
+    def spawn(
+        self, argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]
+    ) -> tuple[int, int]:
+        """Start a program beside process 1, in its own process group. Return its process ID and its label."""
 
-        def become_program(_: socket.socket) -> None:
+        def become_program(parent: socket.socket) -> None:
             os.setpgid(0, 0)
-            join_namespaces(self.namespaces)
+            if self._root_members is not None:
+                os.write(self._root_members, b"0")  # the label must show the same cgroups as systemd sees
+                kernel.unshare(kernel.CLONE_NEWCGROUP)
+                channel.send_success(parent, [spawning.open_namespace("cgroup")])
+            join_namespaces({kind: item for kind, item in self.namespaces.items() if kind != "cgroup"})
             os.chdir(self._process.directory)
             self._process.become_user()
             spawning.execute(argv, environment, streams)
 
         self._hand_over(streams)
+        label = create_label()
         with _children_in(self.namespaces["pid"]):
             if self._process.is_root and not self._is_booted:  # this is faster than fork
                 kernel.setns(self.namespaces["mnt"], kernel.CLONE_NEWNS)
                 os.chdir(self._process.directory)
-                return spawning.spawn(argv, environment, streams)
+                return spawning.spawn(argv, environment, streams), label
             program, errors = spawning.fork(become_program)
         with errors:
+            if self._is_booted:
+                with os.fdopen(_receive_namespaces(errors, ["cgroup"])["cgroup"], "rb") as namespace:
+                    label = os.fstat(namespace.fileno()).st_ino
             channel.receive_result(errors)
-        return program
+        return program, label
 
     def change_image(self, process: ImageProcess) -> None:
         """Use the sandbox's new root directory for the programs that start from now on."""

@@ -1,23 +1,23 @@
 """Find and signal all processes of a program or of a sandbox. /proc must show the lab's PID namespace.
 
 A daemon leaves its process group and its parent, and cgroups are not available to every lab. Each program
-therefore gets a distinct soft value of RLIMIT_LOCKS as a label. All descendants inherit that limit, and Linux
-does not enforce it (getrlimit(2)). A process that resets its limits, as su does, has the label of its parent.
+therefore gets a separate cgroup namespace as a label, which its descendants inherit. Unlike the environment
+and the resource limits, that namespace survives su, and it changes nothing but the paths in /proc/PID/cgroup.
 """
 
 from __future__ import annotations
 
 import os
-import resource
 import signal
-from collections.abc import Callable, Collection, Container, Mapping
+from collections.abc import Callable, Collection, Container, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
-_RLIMIT_LOCKS = 10
-_MAX_LABEL = 2**31 - 1
+from multicast_harness._internal.net.sockets import system_calls as kernel
+
 _SIGNALS_FOR_DESCENDANTS = frozenset({signal.SIGKILL, signal.SIGSTOP, signal.SIGCONT})
-_PARENT_FIELD, _GROUP_FIELD = 4, 5
+_PARENT_FIELD, _GROUP_FIELD, _FLAGS_FIELD = 4, 5, 9
+_PF_EXITING = 0x4
 
 
 def is_visible() -> bool:
@@ -30,36 +30,57 @@ def status_field(status: bytes, number: int) -> int:
     return int(status.rpartition(b")")[2].split()[number - 3])
 
 
+def is_exiting(process: int) -> bool:
+    """Return whether all threads of a process have begun to exit."""
+    with suppress(OSError):
+        for thread in Path(f"/proc/{process}/task").iterdir():
+            with suppress(OSError):
+                if not status_field((thread / "stat").read_bytes(), _FLAGS_FIELD) & _PF_EXITING:
+                    return False
+    return True
+
+
+def create_label() -> int:
+    """Give this process and its future children a new label. Return 0 if the kernel has no cgroups."""
+    try:
+        kernel.unshare(kernel.CLONE_NEWCGROUP)
+    except OSError:
+        return 0
+    return _read_label("self")
+
+
 class ProcessTable:
     """The programs of a lab. Each program is identified by its first process, which leads a process group."""
 
     def __init__(self) -> None:
-        self._labels: dict[int, int] = {}
-        _, self._hard_limit = resource.getrlimit(_RLIMIT_LOCKS)
-        self._first_label = _MAX_LABEL if self._hard_limit == resource.RLIM_INFINITY else self._hard_limit
-        self._label = self._first_label
+        self._owners: dict[int, int] = {}
+        """The program for each label."""
+        self._outside_label = _read_label("self")
+        """The label of the processes that enter a sandbox from outside, such as those of ``mcast exec``."""
+        self._reapers: dict[int, int] = {}
+        """The process that adopts the orphans of each program."""
 
-    def next_label(self) -> None:
-        """Select a new label for the children of this process."""
-        self._label = max(self._label - 1, 0)
-        resource.setrlimit(_RLIMIT_LOCKS, (self._label, self._hard_limit))
+    def add(self, program: int, label: int, reaper: int) -> None:
+        """Record a program that has started. Process 1 of a container is its own ``reaper``."""
+        self._reapers[program] = reaper
+        if label:
+            self._owners[label] = program
 
-    def add(self, program: int) -> None:
-        """Record the program that has started with the current label."""
-        self._labels[program] = self._label
-
-    def signal_program(self, program: int, number: int, *, is_process_1: bool) -> None:
+    def signal_program(self, program: int, number: int) -> bool:
         """Kill, stop or continue all descendants of a program, or send another signal to its process group.
 
-        Process 1 of a container is responsible for forwarding other signals.
+        Process 1 of a container is responsible for forwarding other signals. Return False if a descendant
+        may have missed a signal that was meant for it.
         """
         if number in _SIGNALS_FOR_DESCENDANTS and is_visible():
             if number == signal.SIGKILL:  # no process may react to the death of another
                 _signal_each(lambda: self._descendants([program]), signal.SIGSTOP)
+            is_complete = self._reapers[program] == program or not self._has_unknown_orphan(program)
             _signal_each(lambda: self._descendants([program]), number)
-        else:
-            with suppress(ProcessLookupError):
-                (os.kill if is_process_1 else os.killpg)(program, number)
+            return is_complete
+        with suppress(ProcessLookupError):
+            (os.kill if self._reapers[program] == program else os.killpg)(program, number)
+        return number not in _SIGNALS_FOR_DESCENDANTS
 
     def signal_sandbox(self, namespaces: Mapping[str, int], number: int, spared: Collection[int]) -> None:
         """Signal the processes that use any of the namespaces, except those of the ``spared`` programs."""
@@ -75,24 +96,40 @@ class ProcessTable:
         _signal_each(find, number)
 
     def _descendants(self, programs: Collection[int]) -> set[int]:
-        wanted = {self._labels[program] for program in programs}
         found = set[int]()
-        for process in _list_processes():
-            with suppress(OSError):  # the process has exited
-                label = self._read_label(process)
-                if label is None:
-                    status = Path(f"/proc/{process}/stat").read_bytes()
-                    parent, group = status_field(status, _PARENT_FIELD), status_field(status, _GROUP_FIELD)
-                    if parent in found or group in programs:
-                        found.add(process)
-                elif label in wanted:
-                    found.add(process)
+        for process, parent, group in _list_relations():
+            owner = self._owners.get(_read_label(process))
+            is_adopted = owner is not None and self._reapers.get(parent) == parent
+            if owner in programs or group in programs or (parent in found and not is_adopted):
+                found.add(process)
         return found
 
-    def _read_label(self, process: int) -> int | None:
-        limits = Path(f"/proc/{process}/limits").read_bytes()
-        value = limits.partition(b"Max file locks")[2].lstrip().partition(b" ")[0]
-        return int(value) if value.isdigit() and self._label <= int(value) < self._first_label else None
+    def _has_unknown_orphan(self, program: int) -> bool:
+        """Return whether a process could be a daemon of the program, although it lacks the label."""
+        known = {*self._owners, self._outside_label} if self._owners else set()
+        for process, parent, group in _list_relations():
+            is_candidate = (
+                process > program and parent == self._reapers[program] and group not in self._reapers
+            )
+            if is_candidate and _read_label(process) not in known and not is_exiting(process):
+                return True
+        return False
+
+
+def _read_label(process: int | str) -> int:
+    """Return the label of a process, or 0 if it is not readable."""
+    try:
+        return Path(f"/proc/{process}/ns/cgroup").stat().st_ino
+    except OSError:
+        return 0
+
+
+def _list_relations() -> Iterator[tuple[int, int, int]]:
+    """Yield each process with its parent and its process group."""
+    for process in _list_processes():
+        with suppress(OSError):  # the process has exited
+            status = Path(f"/proc/{process}/stat").read_bytes()
+            yield process, status_field(status, _PARENT_FIELD), status_field(status, _GROUP_FIELD)
 
 
 def _signal_each(find: Callable[[], set[int]], number: int) -> None:

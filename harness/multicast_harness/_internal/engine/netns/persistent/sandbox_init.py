@@ -103,7 +103,10 @@ class OpenFile:
 
 @dataclass(frozen=True, slots=True)
 class SignalOne:
-    """A request to send a signal to the program with the process ID ``program``."""
+    """A request to send a signal to the program with the process ID ``program``.
+
+    The result is 0 if a descendant may have missed the signal, and otherwise 1.
+    """
 
     device: str
     program: int
@@ -279,6 +282,7 @@ class _Init:
             made = self._create(request, descriptors[0])
             return 0, [made[kind] for kind in CREATED_KINDS]
         self._enter(request.host if isinstance(request, StartProgram) else request.device)
+        result = 0
         match request:
             case WriteFiles():
                 files = {file: content.encode() for file, content in request.files.items()}
@@ -289,15 +293,15 @@ class _Init:
                 joined = self._require_container(request.device, descriptors[0]).namespaces
                 return 0, [joined[kind] for kind in CONTAINER_KINDS if kind in joined]
             case CheckContainer():
-                return int(self._running_container(request.device) is not None), []
+                result = int(self._running_container(request.device) is not None)
             case OpenFile():
                 descriptors.append(os.open(request.path, request.flags | os.O_NONBLOCK | os.O_NOCTTY, 0o644))
                 return 0, descriptors
             case SignalOne():
-                self._signal_one(request)
+                result = int(self._signal_one(request))
             case SignalAll():
                 self._signal_all(request)
-        return 0, []
+        return result, []
 
     def _reap(self) -> None:
         with suppress(ChildProcessError):
@@ -415,18 +419,18 @@ class _Init:
         defaults = self._settings if image is None else image.process
         assert defaults is not None
         environment = {**defaults.environment, **program.environment}
-        start = spawn
         if image is None:
             os.chdir(defaults.directory)
+            label = process_table.create_label()
+            process = spawn(program.argv, environment, streams)
+            self._programs.add(process, label, reaper=1)
         else:
             container = self._require_container(program.host, descriptors[3], for_command=program.is_command)
             if program.is_command and not container.has_command:
                 process = container.run_command(program.argv, environment, streams)
                 return process, [container.pidfd] if image.system else []
-            start = container.spawn
-        self._programs.next_label()
-        process = start(program.argv, environment, streams)
-        self._programs.add(process)
+            process, label = container.spawn(program.argv, environment, streams)
+            self._programs.add(process, label, reaper=container.pid)
         return process, []
 
     def _require_container(self, device: str, console: int, *, for_command: bool = False) -> Container:
@@ -446,9 +450,8 @@ class _Init:
                 self._cgroups = self._cgroups or cgroups.LabCgroups()
                 cgroup = self._cgroups.create()
                 stack.callback(os.close, cgroup)
-            self._programs.next_label()
             container = self._containers[device] = Container(image.process, console, cgroup)
-        self._programs.add(container.pid)
+        self._programs.add(container.pid, container.label, reaper=container.pid)
         return container
 
     def _running_container(self, device: str) -> Container | None:
@@ -459,12 +462,13 @@ class _Init:
         if device in self._containers:
             self._containers.pop(device).close()
 
-    def _signal_one(self, request: SignalOne) -> None:
+    def _signal_one(self, request: SignalOne) -> bool:
         container = self._containers.get(request.device)
         is_process_1 = container is not None and container.pid == request.program
-        self._programs.signal_program(request.program, request.number, is_process_1=is_process_1)
+        is_complete = self._programs.signal_program(request.program, request.number)
         if is_process_1 and request.number == signal.SIGKILL:
             self._close_container(request.device)  # the next program may start before the signal takes effect
+        return is_complete
 
     def _signal_all(self, request: SignalAll) -> None:
         """Signal the processes of a sandbox, including those that the lab has not started."""

@@ -213,9 +213,15 @@ class Sandboxes:
         """Return whether process 1 of a device with an image has exited, and has not been replaced."""
         return device in self._consoles and not self._process.ask(init.CheckContainer(device))[0]
 
-    def signal(self, group: int, number: int) -> None:
-        """Signal a program that ``start`` created. SIGKILL, SIGSTOP and SIGCONT reach all its descendants."""
-        self._require(init.SignalOne(self._devices[group], group, number), f"cannot send signal {number}")
+    def signal(self, group: int, number: int) -> bool:
+        """Signal a program that ``start`` created. SIGKILL, SIGSTOP and SIGCONT reach all its descendants.
+
+        Return False if a descendant may have missed the signal. Raises LabError.
+        """
+        result, _ = self._process.ask(init.SignalOne(self._devices[group], group, number))
+        if isinstance(result, str):
+            raise LabError(f"cannot send signal {number}: {result}")
+        return bool(result)
 
     def kill_all(self, device: str) -> None:
         """Kill every process on a device."""

@@ -17,6 +17,7 @@ from multicast_harness._internal.analysis.observations.model import (
     ProgramExited,
     ProgramOutput,
     ProgramStarted,
+    SignalIncomplete,
 )
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.programs import (
@@ -163,8 +164,9 @@ class Supervisor:
         self._record_exits()  # an earlier crash must not be attributed to this signal
         if (process := self._running(program, host)) is None:
             return
-        if number != signal.SIGCONT:
-            self._sandboxes.signal(process.group, process.stop_signal if number == signal.SIGTERM else number)
+        sent = process.stop_signal if number == signal.SIGTERM else number
+        if sent != signal.SIGCONT and not self._sandboxes.signal(process.group, sent):
+            self._emit(SignalIncomplete(at_s=self._clock.now(), program=program, host=host))
         process.may_exit |= number in _ENDING_SIGNALS
         process.is_stopped |= number == signal.SIGSTOP
         if number == signal.SIGCONT or number in _ENDING_SIGNALS:  # a paused program must see the signal

@@ -12,7 +12,7 @@ from dataclasses import replace
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.observations.switch_log import protocol_of
+from multicast_harness._internal.analysis.observations.switch_log import Tables, protocol_of
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -39,6 +39,8 @@ from .coverage import evaluated_until_s
 
 _MARGIN_S = 60.0
 """The time for which the run continues after the timers. It allows for delayed reports and a visible loss."""
+_MAX_RESPONSE_S = 26.0
+"""A bound for the delay of a report. An IGMPv2 query allows at most 25.5 s."""
 _MIN_PERIOD_S = 1.0
 """The shortest send interval in the continued run. A higher rate would only cost CPU time."""
 
@@ -64,8 +66,8 @@ def find_late_expiry(variant: LoadedVariant, history: History) -> Iterator[Assum
     until_s = float(round(_timers_end_s(plan) + _MARGIN_S))
     longer = _predict_longer(variant, plan, indexes, until_s)
     if longer is None:
-        expectation, switch = plan.expectations[indexes[0]], _unqueried_switch(history, switches)
-        event = f"the memberships on {switch} expire for lack of a querier"
+        expectation, switch = plan.expectations[indexes[0]], _switch_without_renewal(history, switches)
+        event = f"the memberships on {switch} expire for lack of queries or reports"
     else:
         failed = (verdict for verdict in longer.outcome.verdicts if verdict.status is Status.FAILED)
         verdict, expiry = next(failed, None), _first_expiry(longer, plan.duration_s)
@@ -160,20 +162,36 @@ def _first_expiry(prediction: Prediction, after_s: float) -> TableUpdate | None:
     return min(removed, key=lambda item: (item.table != "member", item.at_s), default=None)
 
 
-def _unqueried_switch(history: History, switches: list[str]) -> str:
-    """Return a switch that drops expired groups and has seen no query, or "".
+def _switch_without_renewal(history: History, switches: list[str]) -> str:
+    """Return a switch that drops expired groups and whose memberships are not renewed, or "".
 
     This is the evidence that remains for a network that only a lab can evaluate.
     """
     end_s = history.plan.duration_s
     for switch, config in snooping_configurations(history.plan):
-        floods = config.unregistered is Unregistered.FLOOD or config.flood_until is not FloodUntil.NEVER
-        if switch not in switches or floods or not config.snooping:
+        if switch not in switches or config.unregistered is Unregistered.FLOOD or not config.snooping:
             continue
         protocol = config.dialect.name.lower()
         tables = history.switches.tables_at(switch, end_s, protocol)
-        messages = (item for item in history.switches.until(switch, end_s) if isinstance(item, Igmp))
-        was_queried = any((item.what, item.protocol) == ("query", protocol) for item in messages)
-        if protocol in map(protocol_of, tables.groups) and not was_queried:
+        if protocol not in map(protocol_of, tables.groups):
+            continue
+        events = history.switches.until(switch, end_s)
+        messages = [item for item in events if isinstance(item, Igmp) and item.protocol == protocol]
+        was_queried = any(item.what == "query" for item in messages)
+        if not was_queried and config.flood_until is FloodUntil.NEVER:
+            return switch
+        if _has_silent_member(messages, tables, end_s):
             return switch
     return ""
+
+
+def _has_silent_member(messages: list[Igmp], tables: Tables, end_s: float) -> bool:
+    """Return whether a member port has not answered the last general query whose response time has passed."""
+    query_s = 0.0
+    reports_s = {}
+    for message in messages:
+        if message.what == "query" and not message.group and message.at_s + _MAX_RESPONSE_S < end_s:
+            query_s = message.at_s
+        elif message.what.startswith("report") and message.port in tables.groups.get(message.group, ()):
+            reports_s[message.port] = message.at_s
+    return any(at_s < query_s for port, at_s in reports_s.items() if port not in tables.router_ports)
