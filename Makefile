@@ -13,6 +13,9 @@ PARALLEL_PYTEST := $(BIN)/pytest --numprocesses auto --dist loadgroup --no-loads
 # No quick test reads captured log records, and the plugin visits every logger three times per test.
 NO_LOG_CAPTURE := -p no:logging
 STAMP := $(VENV)/.set-up
+# The scenarios need fewer packages than the tests, unless an option selects a plugin.
+SCENARIOS_STAMP := $(VENV)/.set-up-scenarios
+PLUGIN_OPTIONS := $(filter -n% --numprocesses% --html% --reruns%,$(ARGS))
 # Without cached bytecode, each of the many processes that tests and labs start would recompile the modules.
 unexport PYTHONDONTWRITEBYTECODE
 
@@ -22,7 +25,7 @@ unexport PYTHONDONTWRITEBYTECODE
 help: ## List the available targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "make %-10s %s\n", $$1, $$2}' Makefile
 
-scenarios: $(STAMP) ## Run every scenario in real network namespaces and compare the results with the model
+scenarios: $(if $(wildcard $(STAMP))$(PLUGIN_OPTIONS),$(STAMP),$(SCENARIOS_STAMP)) ## Run every scenario in real network namespaces and compare the results with the model
 	@.ci/scenarios $(BIN) $(ARGS)
 
 test: $(STAMP) ## Run the quick tests, which cover every command and include some labs
@@ -38,6 +41,10 @@ kernel: $(STAMP) ## Install the build packages and build the kernel for virtual 
 
 $(STAMP): pyproject.toml .ci/set-up .ci/packages
 	@.ci/set-up "$(PYTHON)" "$(VENV)"
+	@touch $@
+
+$(SCENARIOS_STAMP): pyproject.toml .ci/set-up .ci/packages
+	@.ci/set-up "$(PYTHON)" "$(VENV)" --scenarios
 	@touch $@
 
 lint: $(STAMP) ## Check style and formatting with ruff

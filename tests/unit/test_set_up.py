@@ -22,7 +22,7 @@ if [ "$2" = venv ]; then mkdir -p "$4/bin"; ln -s "$BIN/interpreter" "$4/bin/pyt
 """
 
 
-def set_up(folder, python, user, **variables):
+def set_up(folder, python, user, *options, **variables):
     """Run it as a user of this number; return how it ended, and what it ran."""
     programs = folder / "bin"
     programs.mkdir()
@@ -40,7 +40,7 @@ def set_up(folder, python, user, **variables):
     notes = folder / "notes"
     notes.touch()
     ran = subprocess.run(
-        (ROOT / ".ci" / "set-up", python, folder / "venv"),
+        (ROOT / ".ci" / "set-up", python, folder / "venv", *options),
         env={"PATH": str(programs), "BIN": str(programs), "NOTES": str(notes), **variables},
         start_new_session=True,
         capture_output=True,
@@ -67,6 +67,14 @@ def test_packages_are_listed_and_installed_without_their_services(tmp_path):
     assert "mininet" in listed[-1].split()
     assert ("corosync" in listed[-1].split()) != Path("/usr/sbin/corosync").exists()
     assert all(f"DPkg::Path={WRAPPERS}:" in note for note in installations)
+
+
+def test_set_up_for_the_scenarios_leaves_out_the_packages_of_the_tests(tmp_path):
+    ran, notes = set_up(tmp_path, "interpreter", 0, "--scenarios")
+    packages = set(next(note for note in notes if " install " in note).split())
+    assert ran.returncode == 0
+    assert {"mininet", "iptables", "ssmping"} <= packages
+    assert packages.isdisjoint({"openssh-client", "skopeo", "corosync-qnetd"})
 
 
 def test_ctrl_c_configures_unpacked_packages_without_services_and_stops(tmp_path):
