@@ -32,7 +32,7 @@ def _installed_programs(request, monkeypatch):
     programs = [program for marker in request.node.iter_markers("needs") for program in marker.args]
     if missing := [program for program in programs if not shutil.which(program)]:
         packages = " ".join(sorted({PACKAGES.get(program, program) for program in missing}))
-        reason = f"not installed: {', '.join(missing)}; fix: sudo .ci/install {packages}"
+        reason = f"not installed: {', '.join(missing)}; fix: install the packages {packages}"
         if request.config.getoption("--harness-require"):
             pytest.fail(reason, pytrace=False)
         pytest.skip(reason)

@@ -72,6 +72,13 @@ def test_pytest_runs_scenarios(installed: Installed, first_scenario: str) -> Non
     assert "1 passed, 1 deselected" in ran.stdout
 
 
+def test_example_of_a_guide_is_copied_with_its_executable(installed: Installed, tmp_path: Path) -> None:
+    copied = installed("mcast", "examples", "--copy", "examples/python-cluster")
+    assert copied.returncode == 0, copied.stderr
+    assert (tmp_path / "python-cluster/cluster").stat().st_mode & 0o100
+    assert installed("pytest", "python-cluster", "--collect-only").returncode == 0
+
+
 def test_copied_example_passes_under_pytest(installed: Installed, tmp_path: Path) -> None:
     assert "switch-restarts" in installed("mcast", "examples", "restart").stdout
     copied = installed("mcast", "examples", "--copy", "switch-restarts")

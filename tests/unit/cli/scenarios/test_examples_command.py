@@ -127,7 +127,7 @@ def test_copy_does_not_write_through_a_dangling_link(mcast):
     ("arguments", "hint"),
     [
         (("--copy", "swich-restarts"), 'did you mean "switch-restarts"'),
-        (("--copy", "querier"), "ambiguous"),
+        (("--copy", "querier-"), "ambiguous"),
         (("--copy", ""), "unknown example"),
         (("--copy", "switch-restarts", "tests"), "--folder"),
         (("switch-restarts", "--folder", "tests"), "--copy"),
@@ -154,3 +154,11 @@ def test_every_copy_has_the_plans_of_its_original_without_the_bundled_topologies
             patch.chdir(root)
             patch.setattr(shipped, "folder", lambda name: tmp_path / "missing")
             assert build_all(relative) == originals, entry.name
+
+
+@pytest.mark.parametrize("name", ["boot", "querier", "examples/bonds"])
+def test_example_of_a_guide_is_copied_as_a_whole(mcast, name):
+    assert mcast("examples", "--copy", name).code is ExitCode.PASSED
+    root = shipped.folder("examples")
+    bundled = (root / Path(name).name).rglob("*")
+    assert written_files() == {path.relative_to(root) for path in bundled if path.is_file()}

@@ -30,6 +30,7 @@ every word, and adds their titles.
 
 --copy creates the folder NAME, with the scenario, its topology and any configuration files that it was
 imported from. Each variant of the copy is a test for pytest. The command never overwrites a file.
+It also copies the examples that the guides use, such as python-cluster and boot.
 
 \b
 Examples:
@@ -38,12 +39,15 @@ Examples:
   mcast examples cisco querier
   mcast examples --copy juniper-ex && pytest juniper-ex
   mcast examples --copy juniper-ex --folder tests
+  mcast examples --copy python-cluster
 """
 
 
 @click.command(name="examples", help=_HELP)
 @click.argument("words", metavar="[WORD]...", nargs=-1)
-@click.option("--copy", "name", metavar="NAME", help="Copy this scenario. The name can be abbreviated.")
+@click.option(
+    "--copy", "name", metavar="NAME", help="Copy this scenario or example. The name can be abbreviated."
+)
 @common.folder_option(help="Where to create the folder of the copy. The default is the current folder.")
 @common.json_option(help="Print the scenarios, or the paths of the copied files, as JSON.")
 def command(words: tuple[str, ...], name: str | None, folder: Path | None, wants_json: bool) -> ExitCode:
@@ -57,13 +61,16 @@ def command(words: tuple[str, ...], name: str | None, folder: Path | None, wants
     entries = read_catalogue(shipped.folder("scenarios"))
     if name is None:
         return _list(entries, words, wants_json)
-    entry = _find_entry(entries, name)
-    destination = (folder or Path()) / entry.name
-    paths = copy_example(entry, destination)
+    example = _find_example(entries, name)
+    destination = (folder or Path()) / example.name
+    paths = copy_example(example, destination)
     if wants_json:
         click.echo(json.dumps([str(path) for path in paths], indent=2))
+    elif isinstance(example, Path):
+        click.echo(f"Copied {count(len(paths), 'file')} to {destination}.")
+        click.echo(f"For the commands, see {example.parent / 'README.md'}")
     else:
-        click.echo("\n".join(_describe_copy(entry, destination, paths)))
+        click.echo("\n".join(_describe_copy(example, destination, paths)))
     return ExitCode.PASSED
 
 
@@ -114,6 +121,8 @@ def _describe_matches(entries: Sequence[CatalogueEntry], *, is_filtered: bool) -
     if is_filtered:
         yield f"Found {total}."
     else:
+        yield "Examples from the guides:"
+        yield from wrap("  ", ", ".join(f"examples/{name}" for name in _guide_examples()))
         yield f"To search these {total} and see their titles: mcast examples WORD"
     yield "To copy one: mcast examples --copy NAME"
 
@@ -129,24 +138,39 @@ def _describe_no_match(entries: Sequence[CatalogueEntry], words: Sequence[str]) 
     return "no bundled scenario mentions all of these words; use fewer words"
 
 
-def _find_entry(entries: Sequence[CatalogueEntry], name: str) -> CatalogueEntry:
-    """Return the entry with a name, or with a path that the fault catalogue prints."""
-    by_name = {entry.name: entry for entry in entries}
-    return by_name[resolve_name(scenario_stem(Path(name).name), by_name, "example")]
+def _guide_examples() -> dict[str, Path]:
+    folders = sorted(shipped.folder("examples").iterdir())
+    return {folder.name: folder for folder in folders if folder.is_dir() and not _is_generated(folder.name)}
 
 
-def copy_example(entry: CatalogueEntry, destination: Path) -> list[Path]:
-    """Copy a bundled scenario and its files into a folder, and return their paths. Raises HostError.
+def _is_generated(name: str) -> bool:
+    return name.startswith(".") or name == "__pycache__"
+
+
+def _find_example(entries: Sequence[CatalogueEntry], name: str) -> CatalogueEntry | Path:
+    """Return the scenario or the folder of a guide's example, for a name or a path that the manual prints."""
+    path = Path(name)
+    word = scenario_stem(path.name)
+    known: dict[str, CatalogueEntry | Path] = {entry.name: entry for entry in entries}
+    is_scenario = path.parent.name != "examples" and sum(other.startswith(word) for other in known) == 1
+    if not is_scenario:
+        known.update(_guide_examples())
+    return known[resolve_name(word, known, "example")]
+
+
+def copy_example(example: CatalogueEntry | Path, destination: Path) -> list[Path]:
+    """Copy the files of a scenario or an example into a folder, and return their paths. Raises HostError.
 
     If the folder has a different file under one of the names, nothing is written.
     """
-    contents = {destination / name: _copied_content(source) for name, source in _source_files(entry).items()}
+    sources = _folder_files(example) if isinstance(example, Path) else _source_files(example)
+    contents = {destination / name: _copied_content(source) for name, source in sources.items()}
     try:
         _check_existing_files(contents)
         for path, content in contents.items():
             if not path.exists():
                 path.parent.mkdir(parents=True, exist_ok=True)
-                write_output(path, content)
+                write_output(path, content, executable=content.startswith(b"#!"))
     except OSError as error:
         raise write_error(destination, error, option="--folder DIR") from error
     return list(contents)
@@ -165,6 +189,18 @@ def _check_existing_files(contents: Mapping[Path, bytes]) -> None:
 
 def _is_taken(path: Path) -> bool:
     return path.exists() or path.is_symlink()
+
+
+def _folder_files(folder: Path) -> dict[Path, Path]:
+    """Return the files of a guide's example, and the shared conftest.py if the example has Python tests."""
+    files = {}
+    for path in sorted(folder.rglob("*")):
+        relative = path.relative_to(folder)
+        if path.is_file() and not any(map(_is_generated, relative.parts)):
+            files[relative] = path
+    if any(folder.glob("test_*.py")):
+        files[Path("conftest.py")] = folder.parent / "conftest.py"
+    return files
 
 
 def _source_files(entry: CatalogueEntry) -> dict[Path, Path]:
