@@ -23,7 +23,7 @@ NOT_DRAWN = {
     ),
     "The loader expands the key, so no backend sees it.": (
         *("*.Scenario.topology", "*.TopologyUse.use", "*.Scenario.variants", "*.Variant.*"),
-        *("*.Scenario.linux_states", "linux.*.state"),
+        *("*.Scenario.linux_states", "linux.*.state", "*.Nodes.member_of"),
     ),
     "The key only controls how a lab runs or is compared. tests/parity compares labs at speed 100.": (
         *("*.Scenario.speed", "*.Scenario.quirk", "*.Switch.real"),

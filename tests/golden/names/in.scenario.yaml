@@ -15,7 +15,7 @@ network:
     a: {on: "hub:p1", address: 10.9.0.1}
     b: {on: "hub:p1", address: 10.8.0.1}
     c: {on: "hub:eth0"}
-    n3: {on: hub}
+    sw3: {on: hub}
   links:
     - [sw1, sw2]
     - [sw2, sw3]

@@ -136,7 +136,10 @@ def _access_vlans_of_trunks(network: Network) -> Iterator[PlanWarning]:
 
 def _surplus_switches(network: Network, names: Names) -> Iterator[PlanWarning]:
     """Warn when a node or router definition lists more switches to connect to than it defines hosts."""
-    hosts = [(("network", "nodes", name), name, entry.on) for name, entry in network.nodes.items()]
+    hosts = [
+        (("network", "nodes", name), entry.member_of or name, entry.on)
+        for name, entry in network.nodes.items()
+    ]
     hosts += [
         (("network", "routers", name), name, (router.on,))
         for name, router in network.routers.items()

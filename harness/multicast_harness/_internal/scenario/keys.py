@@ -26,6 +26,7 @@ def known_keys(loc: Sequence[str | int]) -> tuple[str, ...]:
         for annotation in _annotations(Scenario, tuple(loc))
         if isinstance(annotation, type) and issubclass(annotation, BaseModel)
         for name, field in annotation.model_fields.items()
+        if not field.exclude
     )
     return tuple(dict.fromkeys(found))
 

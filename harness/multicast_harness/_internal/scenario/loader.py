@@ -22,6 +22,7 @@ from .flow_style import flow
 from .linux_states import expand_linux_states
 from .missing_files import describe_missing
 from .model import Scenario, Variant, VariantRole
+from .node_groups import keep_deletions, split_changed_groups
 from .profiles import Profile, is_file, read_profile
 from .sections.expectations import Expectation
 from .source import APPENDED, FilePosition, Mapping, Node, Scalar, find, merge, parse, path_of, read, to_data
@@ -236,7 +237,8 @@ def _merge_over(base: Mapping, change: Node) -> Mapping:
     result = merge(base, _normalise(change), append=APPENDED)
     if not isinstance(result, Mapping):
         raise AssertionError("expected the result of merging two mappings to be a mapping")
-    return result
+    network = change.get("network") if isinstance(change, Mapping) else None
+    return keep_deletions(result, base.get("network"), network)
 
 
 def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> ValidationGaps:
@@ -321,7 +323,8 @@ def _variant(
             tree = _without(merged, frozenset({"topology"}))
             doubts = (doubts or ValidationGaps()) | NO_NETWORK
     # A change edits the expanded commands, and it can add steps that name a state.
-    tree = expand_linux_states(change(expand_linux_states(tree, [])), problems)
+    tree = change(expand_linux_states(split_changed_groups(tree), []))
+    tree = expand_linux_states(tree, problems)
     scenario = _check(tree, problems)
     if scenario is None:
         rest = salvage(tree, doubts or ValidationGaps())
@@ -383,7 +386,7 @@ def _with_network(tree: Mapping, base: Node) -> Mapping:
     joined = base if own is None else merge(base, own, append=frozenset())
     key = tree.key("network") or Scalar(value="network", text="network", where=base.where)
     rest = tuple((k, v) for k, v in tree.entries if k.text != "network")
-    return Mapping(entries=(*rest, (key, joined)), where=tree.where)
+    return keep_deletions(Mapping(entries=(*rest, (key, joined)), where=tree.where), base, own)
 
 
 def _normalise(node: Node) -> Node:

@@ -186,7 +186,7 @@ def _keys(model: type[BaseModel], loc: Location) -> tuple[str, ...]:
     """
     for found in _models(model, loc):
         fields = sorted(found.model_fields.items(), key=lambda field: field[0] not in found.__annotations__)
-        return tuple(field.alias or name for name, field in fields)
+        return tuple(field.alias or name for name, field in fields if not field.exclude)
     return ()
 
 

@@ -282,6 +282,7 @@ def read_names(network: Network, mistakes: ErrorCollector) -> Names:
     routers = tuple(new for name in network.routers for new in expand("routers", name, None))
     nodes = [new for name, entry in network.nodes.items() for new in expand("nodes", name, entry.count)]
     interfaces = _interfaces(network, several)
+    _add_split_groups(network, several)
     of_routers = _interfaces_of_routers(network, several)
     return Names(
         switches=tuple(name for level in levels for name in level),
@@ -294,6 +295,19 @@ def read_names(network: Network, mistakes: ErrorCollector) -> Names:
         interfaces=interfaces,
         router_interfaces=of_routers,
     )
+
+
+def _add_split_groups(network: Network, several: dict[str, tuple[str, ...]]) -> None:
+    """Add the names of the groups whose nodes have separate entries, such as n and n.eth1."""
+    groups: dict[str, list[str]] = {}
+    for name, node in network.nodes.items():
+        if node.member_of is None:
+            continue
+        groups.setdefault(node.member_of, []).append(name)
+        for nic in node.nics or ():
+            own = name if nic == node.default_nic else interface_name(name, nic)
+            groups.setdefault(interface_name(node.member_of, nic), []).append(own)
+    several.update({name: tuple(members) for name, members in groups.items()})
 
 
 def _starts(

@@ -87,7 +87,7 @@ def check_single_attachment(name: str, entry: written.Nodes, loc: Loc, mistakes:
     """Report an error if a node definition without a ``count`` lists several switches for its
     only interface.
     """
-    if entry.count is None and len(set(entry.on)) > 1:
+    if entry.count is None and entry.member_of is None and len(set(entry.on)) > 1:
         message = (
             f'{name} has only one interface but lists several switches; set "count: {len(entry.on)}" for one '
             f'host per switch, or use "nics: {{eth0: {{on: {entry.on[0]}}}, ...}}" for one interface per '

@@ -32,6 +32,8 @@ class NodeInterface:
     index: int
     interface: str = _ETH0
     node: str = ""
+    turn: int = 0
+    """The node's position in its group, which selects one of the switches in ``on``."""
 
 
 def list_node_interfaces(network: Network, names: Names) -> tuple[NodeInterface, ...]:
@@ -41,11 +43,14 @@ def list_node_interfaces(network: Network, names: Names) -> tuple[NodeInterface,
     """
     first: list[NodeInterface] = []
     others: list[NodeInterface] = []
+    turns: dict[str, int] = {}
     for written, nodes in network.nodes.items():
         loc: Loc = ("network", "nodes", written)
         for index, name in enumerate(names.several.get(written, (written,))):
+            group = nodes.member_of or written
+            turn = turns[group] = turns.get(group, -1) + 1
             if nodes.nics is None:
-                first.append(NodeInterface(name=name, entry=nodes, loc=loc, index=index))
+                first.append(NodeInterface(name=name, entry=nodes, loc=loc, index=index, turn=turn))
                 continue
             for nic, plugged in nodes.nics.items():
                 own = {key: getattr(plugged, key) for key in (*Plugged.model_fields, "on")}
@@ -56,6 +61,7 @@ def list_node_interfaces(network: Network, names: Names) -> tuple[NodeInterface,
                     entry=nodes.model_copy(update={"nics": None, **own, **without}),
                     loc=(*loc, "nics", nic),
                     index=index,
+                    turn=turn,
                     interface=nic,
                     node="" if is_default else name,
                 )

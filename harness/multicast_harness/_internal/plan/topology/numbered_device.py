@@ -33,3 +33,5 @@ class Device:
     """
     prefix_length: int = 0
     """The prefix length of the device's own subnet, or 0 if the device is in ``network.subnet``."""
+    turn: int = 0
+    """A node's position in its group. See ``NodeInterface``."""

@@ -199,6 +199,7 @@ def _nodes(network: Network, names: Names, room: AddressPlan) -> tuple[tuple[Dev
             mtu=interface.entry.mtu or network.mtu,
             interface=interface.interface,
             node=interface.node,
+            turn=interface.turn,
         )
         found.append((device, interface.entry))
     return tuple(found)

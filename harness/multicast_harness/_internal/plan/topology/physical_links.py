@@ -173,7 +173,7 @@ class LinkReader:
                     for place in self._places(text, (*loc, "on", at))
                 ]
             if places := by_entry[loc]:
-                yield from self._host_link(node.name, entry, places[node.index % len(places)], loc)
+                yield from self._host_link(node.name, entry, places[node.turn % len(places)], loc)
         for router in list_router_interfaces(self._network):
             for place in self._places(router.entry.on, (*router.loc, "on"))[:1]:
                 yield from self._host_link(router.name, router.entry, place, router.loc)

@@ -119,7 +119,6 @@ def _requests(
     There is one request per host, followed by two requests per link.
     """
     requests: list[PortRequest] = []
-    turns: dict[Loc, int] = {}
     taken: frozenset[str] = frozenset()
     places_of: dict[Loc, list[tuple[str, int | None, Loc]]] = {}
     for device, written in devices.nodes:
@@ -127,8 +126,7 @@ def _requests(
             taken = taken or frozenset((*names.hosts, *names.switches))
             requests += bond_requests(device, written.vlan, written.bond, names, taken, mistakes)
             continue
-        turn = turns[device.loc] = turns.get(device.loc, -1) + 1
-        if turn == 0:
+        if device.loc not in places_of:
             check_single_attachment(device.name, written, device.loc, mistakes)
             places_of[device.loc] = [
                 (switch, wanted, (*device.loc, "on", index))
@@ -137,7 +135,7 @@ def _requests(
             ]
         places = places_of[device.loc]
         if places:
-            requests += _request(device, places[turn % len(places)], written.vlan, names, mistakes)
+            requests += _request(device, places[device.turn % len(places)], written.vlan, names, mistakes)
     for device, router in devices.routers:
         loc = (*device.loc, "on")
         for switch, wanted in read_end(router.on, names, loc, mistakes)[:1]:

@@ -42,6 +42,9 @@ SUFFIX = ".profile.yaml"
 MAX_GROUPS = 1_000_000
 """The maximum group table size that a profile may specify. It exceeds the table size of any real switch."""
 
+ALIASES = {"unmanaged": "class-d"}
+"""The common names of built-in profiles."""
+
 _STANDARD = "rfc-4541"
 _MUST_BE_EMULATED = "a custom profile must use the emulated data plane; "
 _NATIVE_PLANE_ERRORS = {
@@ -206,9 +209,13 @@ def load(name: str) -> Profile:
 def _shipped(name: str) -> Path:
     """Return the file of a built-in profile. Raises ValueError, with a suggestion, for an unknown name."""
     known = names()
-    name, _ = RENAMED_PROFILES.get(name, (name, ""))
+    name, _ = RENAMED_PROFILES.get(name, (ALIASES.get(name, name), ""))
     if name not in known:
-        meant = suggest_kernel_profile(name) or closest(name, known) or f"; available: {', '.join(known)}"
+        meant = (
+            suggest_kernel_profile(name)
+            or closest(name, (*known, *ALIASES))
+            or f"; available: {', '.join(known)}"
+        )
         message = f'unknown profile "{name}"{meant}'
         raise ValueError(message)
     return FOLDER / f"{name}.yaml"

@@ -17,6 +17,7 @@ from pydantic import (
     field_validator,
     model_validator,
 )
+from pydantic.json_schema import SkipJsonSchema
 from pydantic_core import PydanticCustomError
 
 from ..fields import (
@@ -215,6 +216,9 @@ class Nodes(Plugged):
         le=MAX_NODES,
         description="The number of identical nodes. For example, n with count 8 creates n1 to n8.",
     )
+    member_of: SkipJsonSchema[str | None] = Field(
+        None, exclude=True, description="The group from which the loader has split this node."
+    )
     nics: dict[NicName, Nic] | None = Field(
         None,
         min_length=1,
@@ -312,6 +316,14 @@ class Nodes(Plugged):
     def _require_attachment(cls, on: tuple[str, ...], info: ValidationInfo) -> tuple[str, ...]:
         """Require the ``on`` key, which names the node's switch, unless the node has ``nics``."""
         return _validate_attachment(on, info) if info.data.get("nics", ...) is None else on
+
+    @model_validator(mode="after")
+    def _reject_count_of_member(self) -> Self:
+        if self.member_of and self.count:
+            raise ValueError(
+                f"the size of the group {self.member_of} cannot change, because one of its nodes differs"
+            )
+        return self
 
     @model_validator(mode="after")
     def _check_interfaces(self) -> Self:
