@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import glob
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 
-from ..site.scripts.kernel_commands import KernelCommand, Subject, Verb, parse_shell_line
-from ..site.scripts.shell_lines import without_comment
+from ..site.scripts.boot_files import SCRIPT_PATH, list_commands
+from ..site.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..site.scripts.startup_lines import parse_startup_file
 from .items import Ask, Item, read_request
 
@@ -21,10 +21,7 @@ GUEST_INTERFACE = re.compile(r"(?:tap|macvtap|veth|vnet|vif|fw(?:br|ln|pr)|cali|
 _HOOK_FILES = ("/etc/network/interfaces", "/etc/network/interfaces.d/*")
 _OTHER_FILES = ("/etc/rc.local", "/etc/network/if-*up.d/*", "/etc/systemd/system/*.service")
 _CRON_FILES = ("/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/root")
-_CRON_COMMAND = re.compile(r"^[ \t]*(?:@\w+|[\d*]\S*(?:[ \t]+\S+){4})[ \t]+(?:root[ \t]+)?(.*)", re.MULTILINE)
-_SCRIPT_PATH = re.compile(r"/(?:etc|usr/local|opt|root|srv|home)(?:/\w[\w.-]*)+")
 _SHELL_SCRIPT = re.compile(r"#! ?\S*(?:/|env )(?:ba|da)?sh\b")
-_UNIT_COMMAND = re.compile(r"^ExecStart(?:Pre|Post)?=[-+!]*(.*)", re.MULTILINE)
 _SUMMARY = re.compile(r"^(\S+) (\d{1,9}):(.*)", re.MULTILINE)
 
 _Place = tuple[str, int]
@@ -37,22 +34,19 @@ def collect_boot_scripts(ask: Ask) -> Item:
         for line in parse_startup_file(path, text):
             if any(command.subject is Subject.UNKNOWN for command in line.commands):
                 callers[path, line.number] = list(line.commands)
-    for path, text in _read(ask, _OTHER_FILES).items():
-        is_unit = path.endswith(".service")
-        callers[path, 0] = list(_commands("\n".join(_UNIT_COMMAND.findall(text)) if is_unit else text))
-    for path, text in _read(ask, _CRON_FILES).items():
-        callers[path, 0] = list(_commands("\n".join(_CRON_COMMAND.findall(text))))
+    for path, text in _read(ask, (*_OTHER_FILES, *_CRON_FILES)).items():
+        callers[path, 0] = list(list_commands(path, text))
 
     paths: set[str] = set()
     for commands in callers.values():
         paths.update(command.target for command in commands if command.verb is not Verb.LOAD)
-    scripts = _read(ask, map(glob.escape, sorted(filter(_SCRIPT_PATH.fullmatch, paths))))
+    scripts = _read(ask, map(glob.escape, sorted(filter(SCRIPT_PATH.fullmatch, paths))))
     lines = []
     for (path, number), commands in callers.items():
         subjects: set[Subject] = set()
         for command in commands:
             script = scripts.get(command.target, "")
-            called = _commands(script) if _SHELL_SCRIPT.match(script) else [command]
+            called = list_commands("", script) if _SHELL_SCRIPT.match(script) else [command]
             subjects.update(each.subject for each in called if not _configures_guest(each))
         if number or subjects - {Subject.UNKNOWN}:
             lines.append(" ".join((path, f"{number}:", *sorted(subjects))) + "\n")
@@ -85,8 +79,3 @@ def _read(ask: Ask, patterns: Iterable[str]) -> dict[str, str]:
             if file["status"] == "ok":
                 texts[path] = file.get("text", "")
     return texts
-
-
-def _commands(script: str) -> Iterator[KernelCommand]:
-    for line in script.replace("\\\n", " ").split("\n"):
-        yield from parse_shell_line(without_comment(line))

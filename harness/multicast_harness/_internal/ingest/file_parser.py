@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
@@ -21,6 +22,7 @@ from ..secrets import redact
 from ..site.cluster import ClusterConfig
 from ..site.devices import Device
 from .bundles import STDIN, InputFileError, Member, MemberKind
+from .bundles.file_sets import NetworkFiles
 from .bundles.service_files import service_of
 from .configs.base.line_coverage import LineCoverage, LineStatus
 from .configs.base.line_rules import Impact
@@ -35,6 +37,7 @@ from .draft.outputs import Outputs, outputs
 from .host_inputs import RunningState
 from .outputs.base.log_lines import is_log_line
 from .outputs.base.parsed_output import ParsedOutput, Section
+from .outputs.base.terminal_cleanup import mark_typography
 from .outputs.base.text import Line, numbered_lines, parse_prompt
 from .outputs.firewall.nft_scripts import FLUSH_RULESET
 from .outputs.log_stream import read_log
@@ -50,6 +53,10 @@ _LONG_LOG_BYTES = 1 << 19
 _MAX_SWITCH_LOG_BYTES = 1 << 23
 _SAMPLED_LINES = 200
 _LOG_SHARE = 0.9
+_SAVED_FILE = re.compile(
+    r"(?:^|/)etc/(?:sysconfig|iptables|nftables|network|corosync)"
+    r"|(?:rules\.v[46]|\.rules|\.nft|(?:nftables|corosync)\.conf)$"
+)
 _PCAPNG = bytes.fromhex("0a0d0d0a")
 _OUTPUTS = Platform(name="outputs", title="outputs", read=lambda _ledger, _device: None, marks=())
 """A placeholder for the device platform of an input file that contains only command output."""
@@ -195,7 +202,7 @@ class FileParser:
             problem = "logs and captures are not imported; use mcast diagnose"
             return replace(file, status=FileStatus.LOG, problem=problem)
         try:
-            text = member.text()
+            text = _as_saved(member, member.text())
             if service_of(member):
                 return replace(file, status=FileStatus.SERVICE)
             return self._parse_file(file, text, _platform_of(member, text, platform))
@@ -216,7 +223,7 @@ class FileParser:
         if member.kind is MemberKind.LOG if member.snapshot else _is_long_log(member):
             with member.open() as stream:
                 return read_log(stream, source, host=member.host, collected_at=member.collected_at)
-        text = member.text(MAX_OUTPUT_BYTES)
+        text = _as_saved(member, member.text(MAX_OUTPUT_BYTES))
         return read(with_commas(text), source, host=member.host, command=member.command, parse=self._read_all)
 
     def _read_all(self, text: str, source: str, platform: str) -> tuple[Configuration, ...]:
@@ -272,6 +279,12 @@ class FileParser:
         else:
             problem = "this file is not in a recognised configuration format"
         return replace(file, status=FileStatus.UNRECOGNISED, problem=problem)
+
+
+def _as_saved(member: Member, text: str) -> str:
+    """Protect the text of a host's own file from the repair of typography, which is meant for pasted text."""
+    is_saved = isinstance(member, NetworkFiles) or member.path or _SAVED_FILE.search(member.name)
+    return mark_typography(text) if is_saved else text
 
 
 def _service_output(member: Member, source: str, service: str) -> ParsedOutput:

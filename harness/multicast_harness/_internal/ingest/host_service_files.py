@@ -1,4 +1,4 @@
-"""Read a host's DNS and NTP servers, and recognise the kernel settings that only tune it."""
+"""Read a host's DNS and NTP servers, and recognise its firewall front ends and its kernel tuning."""
 
 from __future__ import annotations
 
@@ -96,6 +96,16 @@ def used_servers(inputs: Inputs, port: int) -> set[str]:
         if not service_port(reference.member) and _SERVICE_KEYWORDS[port].search(reference.context):
             servers.add(str(reference.address))
     return servers
+
+
+def enables_front_end(member: Member, inputs: Inputs) -> bool:
+    """Return whether a file has the main rules of Shorewall, or those of a ufw that is not turned off."""
+    if etc_path(member) == "/etc/ufw/user.rules":
+        settings = member.name.removesuffix("user.rules") + "ufw.conf"
+        return not any(
+            other.name == settings and "ENABLED=no" in _statements(other) for other in inputs.members
+        )
+    return etc_path(member) in {"/etc/shorewall/policy", "/etc/shorewall6/policy"}
 
 
 def only_tunes_kernel(old: Member | None, new: Member) -> bool:

@@ -107,7 +107,7 @@ class LiveNetwork:
     def _apply(self, command: KernelCommand) -> list[str]:
         """Apply one command, and return its undo commands, as each handler does."""
         match command.subject, command.verb:
-            case Subject.LINK, Verb.ADD if command.settings:
+            case Subject.LINK, Verb.ADD if command.action == "set":
                 undo: list[str] = []
                 for key, value in command.settings.items():
                     undo += self._set_option(command, key, value)

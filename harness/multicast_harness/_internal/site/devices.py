@@ -14,7 +14,17 @@ from enum import Enum, StrEnum, auto
 from .cluster import ClusterConfig
 from .host_settings.tools import Tooling
 from .hosts import HostInterface, HostNetwork, HostRoute
+from .scripts.kernel_commands import KernelCommand
 from .tree_settings import INHERITED, TreeSettings
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class IneffectiveHook:
+    """A command in the ``stanza`` of an interface that has no effect at boot. ``reason`` is a clause."""
+
+    command: KernelCommand
+    stanza: str
+    reason: str
 
 
 def vlan_subject(number: int) -> str:
@@ -456,6 +466,8 @@ class Device(Groups):
     """The source prefixes of a host's recorded routing rules, by line number. "" matches any source."""
     rejected: dict[int, tuple[str, int]] = field(default_factory=dict, compare=False, repr=False)
     """The prefix that a route or rule rejects, and the prefix length that overrides it, by line."""
+    ineffective_hooks: dict[int, IneffectiveHook] = field(default_factory=dict, compare=False, repr=False)
+    """The hooks of a host whose only command certainly has no effect, by line number."""
     zones: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
     """The firewalld zones that the connection profiles of a host specify, by interface."""
     start_classes: dict[str, set[str]] = field(default_factory=dict, compare=False, repr=False)

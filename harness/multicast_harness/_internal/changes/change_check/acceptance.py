@@ -10,7 +10,7 @@ from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
-from .line_diff import Downtime, EndangeredNeed, Unverified
+from .line_diff import BOOT_REMEDY, Downtime, EndangeredNeed, Unverified
 from .losses import PossibleLoss
 
 Doubt = Unverified | Assumption
@@ -153,7 +153,7 @@ def list_next_steps(doubts: Sequence[Doubt]) -> list[NextStep]:
         # If one of the doubts needs the remedy, accepting the others would not lead to a verdict.
         accept = tuple(dict.fromkeys(selectors)) if all(selectors) else ()
         steps.append(NextStep(remedy=remedy, accept=accept))
-    return steps
+    return sorted(steps, key=lambda step: step.remedy != BOOT_REMEDY)  # A boot may settle the others too.
 
 
 def next_step_lines(steps: Sequence[NextStep], *, show_all: bool) -> Iterator[str]:

@@ -36,6 +36,7 @@ from .cluster_needs.switch_guards import guard_rejections
 from .comparison import NetworkComparison, compare
 from .config_version import StaleVersion, stale_versions
 from .hosts import cluster_lines
+from .hosts.boot_doubts import with_boot_doubts
 from .hosts.changes import host_findings
 from .hosts.firewall_lines import firewall_findings
 from .ignored_changes import ignored_change_notes
@@ -302,8 +303,14 @@ class ChangeCheck:
                 findings.append(EndangeredNeed.instead_of(stale.finding, "raise config_version"))
         sites = self._before, self._after
         if self.needs is None:
-            return [*findings, *address_doubts(sites, self._hosts, self._vlan)]
-        return run_checks(CheckedChange(findings, self.needs, sites, self._hosts), self._options.scope)
+            findings += address_doubts(sites, self._hosts, self._vlan)
+        else:
+            findings = run_checks(
+                CheckedChange(findings, self.needs, sites, self._hosts), self._options.scope
+            )
+        return list(
+            with_boot_doubts(findings, *sites, self.needs, requires_healthy=self._options.require_healthy)
+        )
 
     def _check_cluster(self, campaign: Batch) -> ClusterComparison | None:
         """Simulate corosync before and after the change, and find the lines that cause a regression."""

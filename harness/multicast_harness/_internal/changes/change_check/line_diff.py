@@ -21,6 +21,7 @@ from multicast_harness._internal.ingest.draft.redaction import redacted_lines
 from multicast_harness._internal.ingest.outputs.base.text import Line
 
 CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
+BOOT_REMEDY = "add --boot --allow-programs"
 _INTERFACE_BLOCK = re.compile(r"interface |/interface (?:bridge port|ethernet|bonding) ")
 
 
@@ -315,6 +316,14 @@ class Downtime(Unverified):
 @dataclass(frozen=True, slots=True, kw_only=True)
 class UnparsedFile(Unverified):
     """A changed file that has no line-by-line comparison."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BootDoubt(Unverified):
+    """A hook or a file whose effect only a booted node shows. It ``may_repair`` a predicted fault."""
+
+    remedy: str = BOOT_REMEDY
+    may_repair: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -20,13 +20,14 @@ from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import MARKED_DASH
 from multicast_harness._internal.ingest.rule_files import loading_tool, rule_files
 from multicast_harness._internal.net.sockets.platform import is_linux
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
 from .blame import Culprit
 from .check_result import CheckResult
-from .line_diff import Unverified
+from .line_diff import BootDoubt, Unverified
 from .pairing import pair_files
 from .rejections import Rejection
 
@@ -63,7 +64,9 @@ def check_loading(result: CheckResult, before: Site, after: Site, load: Loader) 
 def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckResult:
     """Add the findings of the real tools to a result. They replace any other remark about the same line."""
     rejections = [finding for finding in findings if isinstance(finding, Rejection)]
-    unverified = [finding for finding in findings if isinstance(finding, Unverified)]
+    # Such a file may be only a part of a rule set, and need the other parts.
+    fragments = {item.file for item in result.unverified if isinstance(item, BootDoubt) and not item.line}
+    unverified = [item for item in findings if isinstance(item, Unverified) and item.file not in fragments]
     assumptions = [finding for finding in findings if isinstance(finding, Assumption)]
 
     reported_lines = {(item.file, item.line) for item in unverified if item.line}
@@ -94,6 +97,9 @@ def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Load
     for planned in rule_files(new):
         if any(file.lines == planned.lines for file in running):
             continue
+        if dashes := list(_typographic_options(planned, str(new.path))):
+            yield from dashes
+            continue
         try:
             errors = load(planned)
             if not errors:
@@ -108,6 +114,17 @@ def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Load
             yield Unverified(
                 file=str(new.path), reason=f"loading the rules was abandoned: {quote(str(error))}"
             )
+
+
+def _typographic_options(rules: RuleFile, file: str) -> Iterator[Rejection]:
+    """Yield the lines that no version of the tool accepts, because an option was copied from a web page."""
+    for number, text in zip(rules.numbers, rules.lines, strict=True):
+        if MARKED_DASH.search(text):
+            reason = (
+                f"{rules.tool} rejects {file}, because an option in line {number} begins with a typographic "
+                "dash, so the host would boot without these rules; type the option with hyphens"
+            )
+            yield Rejection.at("Firewall rules", reason, file, number)
 
 
 def _has_crlf(file: InputFile) -> bool:

@@ -111,6 +111,13 @@ class NeedChange:
         return self.after is not None and self.after.is_worse_than(self.before)
 
     @property
+    def is_repaired(self) -> bool:
+        """Whether the need is met only after the change."""
+        if self.before is None or self.after is None:
+            return False
+        return self.before.health is not Health.HEALTHY and self.after.health is Health.HEALTHY
+
+    @property
     def is_only_listed(self) -> bool:
         """Whether the state of the need cannot affect the verdict, even if the cluster must be healthy."""
         return self.latest.tolerates_old_faults and not self.is_worse

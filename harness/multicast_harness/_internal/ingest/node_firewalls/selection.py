@@ -35,7 +35,7 @@ _USUAL_PATHS = {
     IPTABLES: "/etc/iptables/rules.v4",
     "ip6tables": "/etc/iptables/rules.v6",
 }
-_RULE_FILE = re.compile(
+RULE_FILE = re.compile(
     r"/etc/(?:nftables\.conf|iptables/rules\.v[46]|sysconfig/(?:ip6?tables|nftables\.conf))$"
 )
 _OTHER_FRONT_END = re.compile(r"(?:^|/)(ufw|shorewall6?)/[^/]+$")
@@ -119,7 +119,7 @@ class SiteFirewalls:
             (found.unread if found else self._unassigned).append(_assume(folder, reason))
         elif found is None:
             return
-        elif _RULE_FILE.search(path) and member.kind is not MemberKind.OUTPUT:
+        elif RULE_FILE.search(path) and member.kind is not MemberKind.OUTPUT:
             # An edited file stands for the listing of its rules, and must not be counted twice.
             if member.name not in {edited.name for edited in self._site.edited_rule_files}:
                 found.collected_files.append(member)
@@ -134,7 +134,7 @@ class SiteFirewalls:
         file = None if member.command else self._parsed.get(member.name)
         tool = loading_tool(file) if file else ""
         # A file of ufw or an included file is only a part of the rules, so it counts only if it is edited.
-        if tool or member in self._site.edited_rule_files or _RULE_FILE.search(path):
+        if tool or member in self._site.edited_rule_files or RULE_FILE.search(path):
             host = next((rules.host for rules in file.evidence.rules), "") if file else ""
             if found := self._owner(host or member.host, member.name):
                 found.rule_files[path or _USUAL_PATHS[tool]] = member

@@ -27,6 +27,7 @@ class Subject(StrEnum):
     LINK = auto()
     VLAN = auto()
     FDB = auto()
+    MDB = auto()
     QDISC = auto()
     FILTER = auto()
     SYSCTL = auto()
@@ -49,7 +50,7 @@ REJECTING = frozenset({"blackhole", "unreachable", "prohibit"})
 _ROUTE_TYPES = REJECTING | {"unicast", "throw", "local", "multicast", "broadcast"}
 _OBJECTS = {
     "ip": (Subject.ADDRESS, Subject.ROUTE, Subject.RULE, Subject.NEIGHBOUR, Subject.LINK),
-    "bridge": (Subject.LINK, Subject.FDB, Subject.VLAN),
+    "bridge": (Subject.LINK, Subject.FDB, Subject.MDB, Subject.VLAN),
     "tc": (Subject.QDISC, Subject.FILTER),
 }
 """The objects of iproute2, in the order in which the tools resolve an abbreviation."""
@@ -75,7 +76,17 @@ _WITHOUT_EFFECT = re.compile(
 _ASSIGNMENT = re.compile(r"\w+=.*")
 _SUBSTITUTION = re.compile(r"`|\$\(")
 _SYSFS = re.compile(r"/sys/.*?net/(?P<name>[^/]+)/(?:(?P<folder>bridge|brport)/)?(?P<key>.+)")
-_PORT_FILES = {"unicast_flood": "flood", "broadcast_flood": "bcast_flood"}
+_SYSFS_KEYS = {
+    "unicast_flood": "flood",
+    "broadcast_flood": "bcast_flood",
+    "hash_max": "mcast_hash_max",
+}
+_SYSFS_KINDS = {"bridge": "bridge", "brport": "bridge_slave"}
+_BRIDGE_ENTRY_WORDS = {
+    Subject.VLAN: (("dev", "vid"), ("pvid", "untagged", "tagged", "master")),
+    Subject.MDB: (("dev", "port", "grp", "vid"), ("permanent",)),
+}
+"""The known keywords and flags of the entries of a bridge."""
 _TUNING = re.compile(r"txqueuelen|txqlen|tx_queue_len|alias|queues/.*")
 _SYNONYMS = {
     "lookup": "table",
@@ -103,7 +114,8 @@ class KernelCommand:
     """A parsed command. Two commands are equal if they have the same words.
 
     ``target`` is the destination of a route or a routing rule, an address, the path of a sysctl, the target
-    of a firewall rule, a loaded file or a script. ``kind`` is the type of a route, a routing rule or a link.
+    of a firewall rule, a VLAN, a group, a loaded or written file, or a script. ``kind`` is the type of
+    a route, a routing rule or a link.
     ``options`` maps each keyword to the following word, and ``settings`` holds the assigned values.
     ``arguments`` holds the words after the verb, or after the ``chain`` of a firewall rule.
     """
@@ -122,7 +134,7 @@ class KernelCommand:
     kind_settings: tuple[str, ...] = ()
     """The keys of the ``settings`` that follow the type of a link."""
     ignored: tuple[str, ...] = ()
-    """The options, overridden link settings and unknown route arguments, whose effect no field describes."""
+    """The options, overridden link settings and unknown arguments, whose effect no field describes."""
 
     def __str__(self) -> str:
         return shlex.join(self.argv)
@@ -147,6 +159,11 @@ class KernelCommand:
     def network(self) -> IPv4Network | IPv6Network | None:
         """The target as a prefix, or None if it is anything else."""
         return _network(self.target, self.argv)
+
+    @property
+    def writes_sysfs(self) -> bool:
+        """Whether the command redirects its output to a setting of an interface."""
+        return self.action == "set" and self.target.startswith("/")
 
     @property
     def has_variable(self) -> bool:
@@ -251,6 +268,8 @@ def parse_kernel_command(words: Sequence[str]) -> KernelCommand:
         command = _iproute(command)
     elif program in {"arp", "route", "ifconfig"}:
         command = _net_tools(command)
+    elif program == "brctl":
+        command = _brctl(command)
     elif xtables := _XTABLES.fullmatch(program):
         command = _loading(command) if xtables["restore"] else _xtables(command, xtables["tool"])
     elif program == "nft":
@@ -297,13 +316,17 @@ def _sysctls(arguments: Sequence[str]) -> Iterator[KernelCommand]:
 
 def _redirection(command: KernelCommand) -> KernelCommand:
     """Parse a command that writes to a file, which matters only in procfs and sysfs."""
-    path, value = command.argv[-1], command.argv[command.argv.index(">") - 1]
+    position = command.argv.index(">")
+    (program, *arguments), (*others, path) = command.argv[:position], command.argv[position + 1 :]
+    value = arguments.pop() if arguments else ""
     if path.startswith("/proc/sys/"):
         return sysctl_assignment(path.removeprefix("/proc/sys/"), value)
     if sysfs := _SYSFS.fullmatch(path):
-        key = _PORT_FILES.get(sysfs["key"], sysfs["key"].replace("multicast_", "mcast_"))
-        kind = ["type", "bridge"] if sysfs["folder"] == "bridge" else []
-        return _link(command, [sysfs["name"], *kind, key, value])
+        if others or [program, *arguments] not in (["echo"], ["echo", "-n"], ["printf"]):
+            command = replace(command, ignored=(program, *arguments, *others))
+        key = _SYSFS_KEYS.get(sysfs["key"], sysfs["key"].replace("multicast_", "mcast_"))
+        kind = ["type", _SYSFS_KINDS[sysfs["folder"]]] if sysfs["folder"] else []
+        return _link(replace(command, target=path), [sysfs["name"], *kind, key, value])
     return command if "$" in path else replace(command, subject=Subject.NONE)
 
 
@@ -340,7 +363,36 @@ def _iproute(command: KernelCommand) -> KernelCommand:
         return replace(command, subject=Subject.NONE)
     if subject is Subject.LINK and "set".startswith(words[1]):
         return _link(command, words[2:])
+    if subject is Subject.LINK and _action(words[1]) == "add" and "type" in words[3:-1]:
+        return _new_link(command, words[2:])
+    match words:
+        case ["vlan", "global", "set", "dev", bridge, "vid", vlan, *settings]:
+            command = _link(command, [bridge, "type", "bridge", *settings])
+            return replace(command, subject=subject, verb=Verb.OTHER, target=vlan)
     return _entry(command, subject, words[1], words[2:])
+
+
+def _new_link(command: KernelCommand, arguments: Sequence[str]) -> KernelCommand:
+    """Parse ``[link PARENT] [name|dev] NAME ... type KIND ...``. The parent becomes the setting ``link``."""
+    words = [word for word in arguments if word != "name"]
+    if words[0] == "link" and (position := words.index("type")) > 2:
+        words = [*words[2:position], *words[:2], *words[position:]]
+    command = _link(command, words)
+    options = {**dict(pairwise(arguments)), **command.options}
+    return replace(command, subject=Subject.LINK, action="add", options=options, arguments=tuple(arguments))
+
+
+def _brctl(command: KernelCommand) -> KernelCommand:
+    """Parse a command of brctl(8). Its settings keep their names, because their unit is the second."""
+    match command.argv[1:]:
+        case ["addbr", bridge]:
+            return _new_link(command, [bridge, "type", "bridge"])
+        case ["addif", bridge, port]:
+            return _link(command, [port, "master", bridge])
+        case ["stp" | "setfd" | "sethello" | "setmaxage" | "setageing" as key, bridge, value]:
+            return _link(command, [bridge, "type", "bridge", key.removeprefix("set"), value])
+        case _:
+            return command
 
 
 def _entry(command: KernelCommand, subject: Subject, verb: str, words: Sequence[str]) -> KernelCommand:
@@ -354,8 +406,11 @@ def _entry(command: KernelCommand, subject: Subject, verb: str, words: Sequence[
         kind = "root" if {"ingress", "egress", "clsact", "ffff:"}.isdisjoint(words) else "ingress"
     elif subject is Subject.FDB:
         target = words[0].lower()
-    elif subject is Subject.VLAN:
-        target = options.get("vid", "")
+    elif subject in _BRIDGE_ENTRY_WORDS:
+        keywords, flags = _BRIDGE_ENTRY_WORDS[subject]
+        known = {*keywords, *flags, *map(options.get, keywords)}
+        command = replace(command, ignored=(*command.ignored, *(word for word in words if word not in known)))
+        target = options.get("vid" if subject is Subject.VLAN else "grp", "")
     elif subject is Subject.ROUTE:
         target, unknown = _route_destination(words)
         command = replace(command, ignored=(*command.ignored, *unknown))
@@ -382,6 +437,8 @@ def _link(command: KernelCommand, words: Sequence[str]) -> KernelCommand:
     """Parse ``[dev] NAME`` and the settings that follow. The setting ``admin`` is up or down."""
     remaining = iter(words[1:] if words[0] == "dev" else words)
     name, ignored, kind_settings = next(remaining, ""), list(command.ignored), []
+    if command.argv[:2] == ("bridge", "link") and words[0] != "dev":
+        ignored.append(name)  # Unlike ip, bridge requires the keyword.
     settings: dict[str, str] = {}
     for word in remaining:
         if word in {"up", "down"}:
@@ -392,7 +449,7 @@ def _link(command: KernelCommand, words: Sequence[str]) -> KernelCommand:
             key, value = word, next(remaining, "")
         if key in settings:
             ignored.append(settings[key])
-        if "type" in settings:
+        if "type" in settings or command.argv[0] == "bridge":
             kind_settings.append(key)
         settings[key] = value
     kind = settings.pop("type", "bridge_slave" if command.argv[0] == "bridge" else "")

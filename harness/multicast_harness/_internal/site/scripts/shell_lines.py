@@ -16,6 +16,30 @@ _COMMAND = re.compile(r"""(?:"[^"]*"|'[^']*'|\\;|[^;&|])+""")
 _QUOTING = re.compile(r"""["']|\\;""")
 _CODE = re.compile(r"""(?:"[^"]*"|'[^']*'|(?<=\S)#|[^#])*""")
 _BEFORE = frozenset({"then", "sudo", "(", "{", "exec"})
+_REDIRECTION = re.compile(r"(?:(?<!\S)\d)?>>?")
+"""Matches a redirection. A digit directly before it is a file descriptor, and not an argument."""
+
+_LITERAL = r"""[^\s;&|()<>'"`\\$]"""
+_WORD = rf"""(?:{_LITERAL}|"{_LITERAL}*"|'{_LITERAL}*')+"""
+_PROGRAM = (
+    r"(?:(?!(?:sudo|exec|exit|then|\w*sh) )[\w:-]+|(?:/usr)?/bin/(?:echo|printf|sleep|true|ip|ovs-vsctl)"
+    r"|(?:/usr)?/sbin/(?:ip|bridge|brctl|ifconfig|route|ethtool|modprobe|sysctl))"
+)
+_OUTPUT = rf"(?:(?<!\d)| )>>? ?{_WORD}| ?\| ?tee {_WORD}(?: > ?/dev/null)?"
+_SIMPLE = rf"{_PROGRAM}(?: {_WORD})*(?:{_OUTPUT})?(?: 2> ?/dev/null| 2>&1)?"
+_SEPARATOR = r" ?(?:;|&&) ?"
+_GROUP = rf"(?:{_SIMPLE}|\( ?{_SIMPLE}(?:{_SEPARATOR}{_SIMPLE})* ?\))"
+_PLAIN = rf"{_GROUP}(?:{_SEPARATOR}{_GROUP})*(?: ?\|\| ?(?:(?:/bin/)?true|:|exit 0)|;)?"
+_SHELL_CALL = re.compile(r"""(?:/bin/)?(?:ba)?sh -c (?:"([^"]*)"|'([^']*)')""")
+_INTERFACE_VARIABLE = re.compile(r"('[^']*')|\$IFACE\b|\$\{IFACE\}")
+
+
+def is_plain(code: str) -> bool:
+    """Return whether the shell certainly runs each command of a hook, and expands nothing but $IFACE."""
+    code = " ".join(code.split())
+    if call := _SHELL_CALL.fullmatch(code):
+        code = call[1] or call[2] or ""
+    return re.fullmatch(_PLAIN, _INTERFACE_VARIABLE.sub(lambda match: match[1] or "name", code)) is not None
 
 
 def without_comment(line: str) -> str:
@@ -37,7 +61,7 @@ def split_commands(text: str) -> list[list[str]]:
 
 
 def _words(part: str) -> list[str]:
-    spaced = part.replace(">", " > ")
+    spaced = _REDIRECTION.sub(" > ", part)
     words = spaced.split()
     if _QUOTING.search(part):
         with suppress(ValueError):  # The closing quote is hidden.

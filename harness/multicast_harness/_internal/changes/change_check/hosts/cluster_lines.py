@@ -51,7 +51,7 @@ def _is_workload_change(change: SettingChange) -> bool:
 def _changed_clauses(changes: Sequence[SettingChange]) -> Iterator[SettingChange]:
     """Yield the changes, with only the changed attributes for a line of cluster.conf.
 
-    If one attribute changes the status of its line, the others appear as both removed and added.
+    A setting appears as both removed and added if another setting changes the status of its line.
     """
     removed = {change.setting.clause for change in changes if change.kind == "removed"}
     added = {change.setting.clause for change in changes if change.kind == "added"}
@@ -59,6 +59,8 @@ def _changed_clauses(changes: Sequence[SettingChange]) -> Iterator[SettingChange
     for change in changes:
         clause = change.setting.clause
         section, _ = clause_key(clause)
+        if clause in unchanged and clause_key(clause) == ("totem.interface", "mcastaddr"):
+            continue  # It depends on the transport, whose change is evaluated.
         if not section.startswith(CMAN_ROOT):
             yield change
         elif clause not in unchanged:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -15,6 +14,7 @@ from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL, with
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.host_files import StartupCommand
 from multicast_harness._internal.site.openings import Manager
+from multicast_harness._internal.site.scripts.boot_files import STOCK_SCRIPT
 from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..crossings import RouteSource
 from ..evidence import is_same_host
@@ -23,10 +23,6 @@ from .effects import hook_effects, script_summaries
 from .firewalls import HookedFirewall, HostFlow, loaded_rules, opened_packets
 
 _PLAIN_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
-_STOCK_SCRIPT = re.compile(
-    r"/etc/network/if-(?:pre-)?up\.d/(?:bridge\w*|ethtool|ifenslave|ip|mtu|openvswitch|vlan)"
-)
-"""Matches the scripts of packages, which only apply the options in the interfaces file."""
 _WHEN = "at the next boot or reload"
 
 
@@ -159,7 +155,7 @@ class _HostChange:
         site = self._sites[0]
         for member in script_summaries(self._name, site):
             for row, ((path, number), subjects) in enumerate(parse_boot_scripts(member.text()).items(), 1):
-                if not number and subject in subjects and not _STOCK_SCRIPT.fullmatch(path):
+                if not number and subject in subjects and not STOCK_SCRIPT.fullmatch(path):
                     reason = f"no file contains {fault}, so {path} may create it again"
                     yield ReturningFault(member.name, row, reason)
 

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
+from typing import NamedTuple
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.host_settings.tools import (
@@ -19,8 +21,9 @@ from multicast_harness._internal.site.host_settings.tools import (
 )
 from ..base.line_coverage import LineStatus
 from ..syntax.continuation_lines import join_continuations
-from .commands import parse_command_line as take_command
+from .commands import parse_command_line
 from .decisions import UNKNOWN_TEXT, used_if
+from .hook_order import HookOrder, with_lower_links
 from .ifupdown_options import Stanza, is_multicast_option, parse_option
 from .links import Host, Kind, Link
 from .static_routes import DEFAULT, add_route
@@ -29,7 +32,7 @@ from .templates import expand_templates
 _BEGINS = re.compile(
     r"^(?:iface|auto|allow-[\w-]+|mapping|rename|template|vlan|source|source-directory|no-auto-down|no-scripts)$"
 )
-_UP = frozenset({"up", "post-up", "pre-up"})
+_UP = ("pre-up", "up", "post-up")
 _DOWN = frozenset({"down", "post-down", "pre-down"})
 _METHODS = frozenset({"static", "manual", "loopback", "dhcp", "auto"})
 _VLAN_INTERFACE = re.compile(r"^(?P<over>.+)\.(?P<vlan>\d{1,4})$")
@@ -48,10 +51,17 @@ _IDENTIFIES_IFUPDOWN2 = re.compile(rf"\s*(?:iface \S+\s*$|%\s*for |(?:{_NEEDS_IF
 _INLINE_COMMENT = "ifupdown does not support inline comments and treats the text after # as part of the value"
 
 
+class _Hook(NamedTuple):
+    line: Line
+    code: str
+    stanza: str
+    phase: str
+
+
 def read(host: Host, lines: Sequence[Line]) -> None:
     """Parse an interfaces file."""
     stanza: Stanza | None = None
-    later: list[tuple[Line, str, str]] = []
+    hooks: list[_Hook] = []
     classes: dict[str, set[str]] = {}
     declared: dict[str, Link] = {}
     started: set[str] = set()
@@ -77,20 +87,36 @@ def read(host: Host, lines: Sequence[Line]) -> None:
             host.decide(line, LineStatus.NOT_UNDERSTOOD, note=UNKNOWN_TEXT)
             host.ledger.limit_quote(line, 0)
         elif key in _UP:
-            later.append((line, value, stanza.link.name))
+            hooks.append(_Hook(line=line, code=value, stanza=stanza.link.name, phase=key))
         else:
             _option(host, stanza, line, key, value)
             gateways += [(line, value, stanza)] if key == "gateway" else []
     _add_gateways(host, gateways)
     _describe_tools(host, lines)
-    for line, command, name in later:
-        with host.parsing(line) as decision:
-            decision.add(take_command(host, command, name))
+    host.device.start_classes = classes
+    _name_vlans(host)
+    _apply_hooks(host, hooks, list(declared), lines)
     for name in aliases.keys() - started if started else ():
         host.decide(aliases[name], LineStatus.NOT_UNDERSTOOD, note=_ALIAS_NOT_STARTED)
     _name_vlans(host)
     _mark_not_started(host, declared, classes)
-    host.device.start_classes = classes
+
+
+def _apply_hooks(host: Host, hooks: Sequence[_Hook], stanzas: Sequence[str], lines: Sequence[Line]) -> None:
+    """Apply the hooks of each stanza in the order of their phases."""
+    auto = [name for name, classes in host.device.start_classes.items() if "auto" in classes]
+    is_one_file = all(first.number + 1 == second.number for first, second in pairwise(lines))
+    order = HookOrder(host=host, auto=auto, stanzas=stanzas if is_one_file else ())
+    # For the original ifupdown, post-up is another name for up.
+    last_phase = _UP.index("up" if Tool.IFUPDOWN in host.device.tooling.candidates else "post-up")
+    positions = {name: position for position, name in enumerate(stanzas)}
+
+    def start_time(hook: _Hook) -> tuple[int, int]:
+        return positions.get(hook.stanza, 0), min(_UP.index(hook.phase), last_phase)
+
+    for hook in sorted(hooks, key=start_time):
+        with host.parsing(hook.line) as decision:
+            decision.add(parse_command_line(host, hook.code, hook.stanza, hook.phase, order))
 
 
 def _describe_tools(host: Host, lines: Sequence[Line]) -> None:
@@ -198,16 +224,12 @@ def _mark_not_started(host: Host, declared: Mapping[str, Link], classes: Mapping
     An interface counts as started if an interface on top of it is started. Hotplug activation applies only to
     physical interfaces.
     """
-    waiting = [
-        link
+    listed = [
+        name
         for name, link in declared.items()
         if classes.get(name, set()) & {"auto", "ovs", *(("hotplug",) if link.kind is Kind.PLAIN else ())}
     ]
-    started = {link.name for link in waiting}
-    for link in waiting:
-        below = {link.over, *link.members} - started
-        started |= below
-        waiting.extend(host.links[name] for name in below if name in host.links)
+    started = with_lower_links(host, listed)
     for name, link in declared.items():
         if name not in started and (link.addresses or link.kind is not Kind.PLAIN):
             link.options["autostart"] = False

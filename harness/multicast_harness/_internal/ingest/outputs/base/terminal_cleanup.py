@@ -39,6 +39,11 @@ _TO_ASCII = str.maketrans(
 """Maps the typographic spaces and quotes of word processors and mail clients to ASCII."""
 _LONG_OPTION = re.compile(r"(?<!\S)[\u2013\u2014](?=[A-Za-z]{2})")
 _DASH = re.compile(r"[\u2010-\u2014\u2212]")
+_SAVED_TOKEN = re.compile(
+    r'#.*|"[^"\n]*"|(?P<typographic>[\xa0\xad\u2000-\u202f\u2060-\u2069\u2212\u3000\ufeff])'
+)
+MARKED_DASH = re.compile(r"(?:^|\s)-?\[U\+(?:201[0-4]|2212)\]-?[A-Za-z]")
+"""Matches an option that begins with a typographic dash, in the result of ``mark_typography``."""
 _TAB = re.compile(r"(?<=\S)[ ]*\t\s*")
 """Matches a tab between columns, as in tables pasted from web pages and documents."""
 _PAGER = re.compile(
@@ -78,6 +83,18 @@ def displayed_lines(text: str) -> list[str]:
     if _END_OF_TEXT in text and _BANNER_START.search(text):
         text = text.replace(_END_OF_TEXT, "^C")
     return _strip_quote_markers([_clean_line(as_log_line(row)) for row in _rows(text)])
+
+
+def mark_typography(text: str) -> str:
+    """Spell out the typographic characters of a saved file, as in ``[U+2013]``, to prevent their repair.
+
+    The program that reads the file does not repair them either. Comments and strings can contain anything.
+    """
+    if text.isascii():
+        return text
+    return _SAVED_TOKEN.sub(
+        lambda match: f"[U+{ord(match[0]):04X}]" if match["typographic"] else match[0], text
+    )
 
 
 def pager_lines(text: str) -> set[int]:

@@ -1,0 +1,218 @@
+"""Report the hooks and files whose effect only a booted node shows.
+
+A changed file is always reported. An unchanged file is reported only if the running site has not tested it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict
+from functools import cached_property
+from ipaddress import ip_address
+from typing import NamedTuple
+
+from multicast_harness._internal.changes.needs.crossings import ProvenPaths
+from multicast_harness._internal.changes.needs.evidence import is_same_host
+from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
+from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
+from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.host_service_files import enables_front_end, etc_path
+from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.ingest.node_firewalls.selection import RULE_FILE
+from multicast_harness._internal.ingest.service_inputs import read_text
+from multicast_harness._internal.site.scripts.boot_files import (
+    FRONT_END_FILE,
+    Reach,
+    is_executed,
+    may_stop_multicast,
+    reach_of,
+    reach_of_file,
+)
+from multicast_harness._internal.site.scripts.kernel_commands import Subject, sysctl_assignment
+from multicast_harness._internal.site.scripts.startup_lines import is_sysctl_file
+from ..line_diff import BOOT_REMEDY, BootDoubt, UnparsedFile, Unverified
+from ..needs_check import NeedsCheck
+from ..pairing import pair_files
+from .proxmox_inputs import Finding
+
+_CHANGED = "the effect of this file at boot is not evaluated"
+_UNTESTED = "the result can depend on the effect of these commands or rules, which is not evaluated"
+
+
+class _Hook(NamedTuple):
+    """A hook that is not understood. ``remedial`` is the reach of its commands that may remove a fault."""
+
+    file: InputFile
+    remedial: Reach
+    may_stop_multicast: bool
+    is_ineffective: bool
+
+
+def with_boot_doubts(
+    findings: Sequence[Finding], old: Site, new: Site, needs: NeedsCheck | None, *, requires_healthy: bool
+) -> Iterator[Finding]:
+    """Restate the doubts about hooks and boot files, and add those that no other check has raised."""
+    hooks = _unknown_hooks(old) | _unknown_hooks(new)
+    changed: dict[str, bool] = {}
+    unchanged: list[InputFile] = []
+    findings = list(findings)
+    for before, after in pair_files(old.files, new.files):
+        if before and after and before.digest == after.digest:
+            unchanged.append(after)
+        elif (file := after or before) and _is_unevaluated(file, new):
+            changed[file.member.name] = after is not None
+            if before and after and not file.problem:  # The parsers take it for a rule set of its own.
+                findings.append(Unverified(file=file.member.name, reason=_CHANGED))
+
+    for finding in findings:
+        if not isinstance(finding, Unverified):
+            yield finding
+            continue
+        hook = hooks.get((finding.file, finding.line))
+        if hook and hook.is_ineffective and finding.change == "removed":
+            continue
+        if needs is None or finding.remedy or type(finding) not in {Unverified, UnparsedFile}:
+            yield finding
+        elif finding.file in changed:
+            reason = finding.reason if finding.line else _CHANGED
+            yield _restated(finding, reason, may_repair=changed[finding.file])
+        elif hook:
+            is_new = finding.change in {"added", "moved"}
+            yield _restated(finding, finding.reason, may_repair=is_new and hook.remedial > Reach.NONE)
+        else:
+            yield finding
+    if needs is not None:
+        yield from _UntestedFiles(needs, new, requires_healthy=requires_healthy).doubts(unchanged)
+
+
+def _restated(finding: Unverified, reason: str, *, may_repair: bool) -> BootDoubt:
+    return BootDoubt(**asdict(finding) | {"reason": reason, "remedy": BOOT_REMEDY}, may_repair=may_repair)
+
+
+def _unknown_hooks(site: Site) -> dict[tuple[str, int], _Hook]:
+    """Return the hooks that are not understood, by their places in the user's files."""
+    unknown = {}
+    for file in site.files:
+        member = file.member
+        for configuration in file.configurations:
+            hooks = hooks_by_line(configuration)
+            for line, status, _ in configuration.ledger if hooks else ():
+                if line.number not in hooks or status is not LineStatus.NOT_UNDERSTOOD:
+                    continue
+                is_ineffective = line.number in configuration.device.ineffective_hooks
+                commands = () if is_ineffective else hooks[line.number].commands
+                # The prediction already contains the routes.
+                reach = reach_of(
+                    each for each in commands if not each.drops and each.subject is not Subject.ROUTE
+                )
+                place = member.name, line.number
+                if isinstance(member, NetworkFiles):
+                    place = member.locate(line.number)
+                unknown[place] = _Hook(file, reach, any(map(may_stop_multicast, commands)), is_ineffective)
+    return unknown
+
+
+def _is_script(file: InputFile) -> bool:
+    is_unparsed = bool(file.member.host and file.problem)
+    return is_executed(etc_path(file.member)) or (is_unparsed and read_text(file.member).startswith("#!"))
+
+
+def _is_unevaluated(file: InputFile, site: Site) -> bool:
+    """Return whether a host may apply a file at boot in a way that the prediction does not follow."""
+    path = etc_path(file.member)
+    if file.member.snapshot and not file.problem:
+        return False  # The listings of the archive show the effect.
+    if _is_script(file) or is_sysctl_file(path) or FRONT_END_FILE.fullmatch(path):
+        return True
+    if not path or RULE_FILE.search(path) or not (file.evidence.rules or INCLUDED_FILE.fullmatch(path)):
+        return False
+    # The main file of the host's rules may or may not load this one.
+    siblings = [other.member for other in site.files if other.member.host == file.member.host]
+    return any(RULE_FILE.search(etc_path(member)) for member in siblings)
+
+
+class _UntestedFiles:
+    """Finds the unchanged files on which a verdict depends. An archive records the effects of its files."""
+
+    def __init__(self, needs: NeedsCheck, site: Site, *, requires_healthy: bool) -> None:
+        self._needs, self._site, self._requires_healthy = needs, site, requires_healthy
+        changes = [change for change in needs.comparison.changes if not change.is_only_listed]
+        self._is_repair = any(change.is_repaired for change in changes)
+        self._is_failing = any(
+            change.is_faulty and (requires_healthy or change.is_worse) for change in changes
+        )
+        self._is_regression = any(change.is_worse for change in changes)
+
+    def doubts(self, unchanged: Sequence[InputFile]) -> Iterator[BootDoubt]:
+        """Yield the doubts about the scripts, the hooks and the sysctls of the nodes."""
+        fault_remains = self._is_failing and not self._is_regression
+        for node in self._needs.new.running:
+            if any(is_same_host(archive.host, node, self._site) for archive in self._site.inputs.snapshots):
+                continue
+            yield from self._reverse_path_filters(node)
+            for file in unchanged:
+                if file.member.host and is_same_host(file.member.host, node, self._site):
+                    reach = self._reach(file, node)
+                    if reach > Reach.NONE and self._is_untested(reach, node):
+                        may_repair = fault_remains and reach is Reach.FILTER
+                        yield BootDoubt(file=file.member.name, reason=_UNTESTED, may_repair=may_repair)
+        # ``LineDependencies`` covers the hooks on a new path, but a path does not include its memberships.
+        repairs_multicast = self._is_repair and self._needs.uses_multicast
+        for (name, line), hook in _unknown_hooks(self._site).items():
+            may_repair = fault_remains and hook.remedial is Reach.FILTER
+            if (
+                may_repair or (repairs_multicast and hook.may_stop_multicast)
+            ) and not hook.file.member.snapshot:
+                yield BootDoubt(
+                    file=name, line=line, reason=_UNTESTED, may_repair=may_repair, needs_input=True
+                )
+
+    def _reach(self, file: InputFile, node: str) -> Reach:
+        if _is_script(file):
+            return reach_of_file(etc_path(file.member), read_text(file.member))
+        if not enables_front_end(file.member, self._site.inputs):
+            return Reach.NONE
+        firewall = self._needs.new.firewalls.get(node)
+        tables = firewall.tables if firewall else ()
+        is_listed = any({"INPUT", "ufw-before-input"} <= table.chains.keys() for table in tables)
+        return Reach.NONE if is_listed else Reach.FILTER
+
+    def _is_untested(self, reach: Reach, node: str) -> bool:
+        if self._is_repair or (self._requires_healthy and reach is Reach.FILTER):
+            return True
+        return reach >= Reach.NETWORK and node in self._hosts_with_new_traffic
+
+    @cached_property
+    def _hosts_with_new_traffic(self) -> set[str]:
+        crossings = ProvenPaths(self._needs.old).new_crossings(self._needs.new)
+        return {crossing.hop.card.host for crossing in crossings.cards}
+
+    def _reverse_path_filters(self, node: str) -> Iterator[BootDoubt]:
+        """Yield the assignment that may make a node drop its queries. Its distribution has further files."""
+        host = self._needs.new.hosts[node]
+        assignments = [
+            entry for entry in host.startup_commands if entry.command.target.endswith("/rp_filter")
+        ]
+        if not assignments or not self._needs.uses_multicast:
+            return
+        queries = MulticastDelivery(self._needs.new).received_queries(node)
+        if queries is None:
+            return
+        is_tested = not (self._requires_healthy or self._is_repair)
+        if is_tested and queries == MulticastDelivery(self._needs.old).received_queries(node):
+            return
+        modes = {}  # The kernel uses the greater of the two values.
+        for scope in ("all", queries.interface):
+            setting = sysctl_assignment(f"net/ipv4/conf/{scope}/rp_filter", "")
+            for entry in [entry for entry in assignments if setting.is_same_entry(entry.command)][-1:]:
+                modes[entry.command.settings[entry.command.target]] = entry
+        mode = max(modes, default="0")
+        for source in map(ip_address, sorted(queries.sources)):
+            hop = host.next_hop(source)
+            has_way_back = hop is not None and (mode == "2" or hop.interface == queries.interface)
+            if mode != "0" and not has_way_back and not source.is_unspecified:
+                reason = f"with this rp_filter, {queries.interface} may drop the queries from {source}"
+                yield BootDoubt(file=modes[mode].file.name, line=modes[mode].line.number, reason=reason)

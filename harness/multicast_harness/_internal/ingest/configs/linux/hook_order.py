@@ -1,0 +1,92 @@
+"""Decide whether the interface that a hook configures exists when ifupdown runs that hook at boot."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from multicast_harness._internal.site.host_settings.tools import Tool
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject
+from .links import Host, Kind
+
+
+class Obstacle(NamedTuple):
+    """The reason why a command has no effect, or may have none."""
+
+    reason: str
+    is_certain: bool = False
+
+
+def with_lower_links(host: Host, names: Iterable[str]) -> set[str]:
+    """Return some interfaces, and all interfaces on which they are built."""
+    found = list(names)
+    seen = set(found)
+    for name in found:  # The list grows during the loop.
+        if link := host.links.get(name):
+            found += {link.over, *link.members} - seen
+            seen.update((link.over, *link.members))
+    return seen - {""}
+
+
+@dataclass(kw_only=True)
+class HookOrder:
+    """The order of a host's interfaces. ifupdown follows the ``auto`` lines, and ifupdown2 the ``stanzas``.
+
+    ``stanzas`` is empty if they are spread over several files.
+    """
+
+    host: Host
+    auto: Sequence[str] = ()
+    stanzas: Sequence[str] = ()
+    creators: dict[str, str] = field(default_factory=dict)
+    """The stanza of each earlier hook that creates an interface, by the name of that interface."""
+
+    def find_obstacle(self, command: KernelCommand, stanza: str, phase: str) -> Obstacle | None:
+        """Return the obstacle to a command in a hook, or None if its interface is ready."""
+        if command.subject is Subject.ROUTE:
+            is_early = phase == "pre-up" and command.kind == "unicast"
+            return Obstacle(f"{stanza} is not up yet when this hook runs") if is_early else None
+        name = command.settings.get("master") or command.interface
+        links, classes = self.host.links, self.host.device.start_classes
+        if classes and name != stanza and stanza not in with_lower_links(self.host, classes):
+            return Obstacle(f"{stanza} is not started at boot", is_certain=True)
+        if command.kind == "bridge_slave" or (command.subject is Subject.VLAN and not command.kind):
+            masters = [link.name for link in links.values() if name in link.members]
+            name = masters[0] if masters else name
+        link = links.get(name)
+        if command.kind in {"bridge", "bridge_slave"}:
+            if link is None or not link.is_declared:
+                return Obstacle(f"no stanza defines {name}")
+            if link.kind is not Kind.BRIDGE or link.software:
+                return Obstacle(f"{name} is not a Linux bridge", is_certain=command.kind == "bridge")
+        return None if link is None or link.kind is Kind.PLAIN else self._absence(name, stanza, phase)
+
+    def _absence(self, name: str, stanza: str, phase: str) -> Obstacle | None:
+        """Return an obstacle unless a virtual interface is certainly created before a hook runs."""
+        owner = self.creators.get(name, name)
+        if owner == stanza:
+            exists = phase != "pre-up" or name in self.creators
+            is_certain = True
+        else:
+            exists, is_certain = self._precedes(owner, stanza), self._precedes(stanza, owner)
+        if exists:
+            return None
+        # A module or udev can create a bond or a VLAN interface earlier.
+        if is_certain and self.host.links[name].kind is Kind.BRIDGE:
+            return Obstacle(f"{name} does not exist yet when this hook runs", is_certain=True)
+        return Obstacle(f"{name} may not exist yet when this hook runs")
+
+    def _precedes(self, first: str, second: str) -> bool:
+        """Return whether every possible tool starts one interface before another."""
+        if first in with_lower_links(self.host, [second]):
+            is_listed_later = second in self.auto and first in self.auto[self.auto.index(second) :]
+            return not (is_listed_later and Tool.IFUPDOWN in self.host.device.tooling.candidates)
+        for order in (self.auto, self.stanzas):
+            # An interface can also start together with any interface that is built on it.
+            stacks = [with_lower_links(self.host, [name]) for name in order]
+            early = [position for position, stack in enumerate(stacks) if first in stack]
+            late = [position for position, stack in enumerate(stacks) if second in stack]
+            if not early or not late or early[-1] >= late[0]:
+                return False
+        return True
