@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator
+from functools import cached_property
 
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
 from multicast_harness._internal.plan.types.model import ExpectTables, Plan
@@ -17,7 +18,7 @@ from ..observations.history import History
 from ..observations.model import ClusterLost, Membership, Record
 from ..verdicts import phrases
 from ..verdicts.host_load import describe_aborts, end_time_s, losses
-from ..verdicts.judge import judge_history
+from ..verdicts.judge import judge_expectation
 from ..verdicts.model import Status, Verdict
 from .datagrams import sent_by_one
 from .deliveries import Deliveries
@@ -161,18 +162,19 @@ class _Pair:
         seconds = self._tolerance.seconds
         return report_differences(self._plan, self._left, self._right, seconds, self._until_s)
 
-    def _verdicts(self) -> Iterator[tuple[Verdict, Verdict]]:
-        ours, theirs = (
-            judge_history(history, self._plan.expectations) for history in (self._left, self._right)
-        )
-        yield from (
-            (verdict, other)
-            for verdict, other in zip(ours, theirs, strict=True)
-            if verdict.status is not other.status and end_time_s(verdict.expectation) <= self._until_s
-        )
+    @cached_property
+    def _verdicts(self) -> list[tuple[Verdict, Verdict]]:
+        """The verdicts of both runs for each expectation on which they disagree."""
+        pairs = []
+        for expectation in self._plan.expectations:
+            if end_time_s(expectation) <= self._until_s:
+                ours, theirs = (judge_expectation(run, expectation) for run in (self._left, self._right))
+                if ours.status is not theirs.status:
+                    pairs.append((ours, theirs))
+        return pairs
 
     def _of_verdicts(self, loose: frozenset[str]) -> Iterator[Difference]:
-        for ours, theirs in self._verdicts():
+        for ours, theirs in self._verdicts:
             expectation = ours.expectation
             if Status.INCONCLUSIVE in {ours.status, theirs.status} or self._is_random(ours, loose):
                 continue
@@ -198,7 +200,7 @@ class _Pair:
         return isinstance(expectation, ExpectTables) and expectation.switch in loose
 
     def _undecided(self, loose: frozenset[str]) -> Iterator[str]:
-        for ours, theirs in self._verdicts():
+        for ours, theirs in self._verdicts:
             if Status.INCONCLUSIVE in {ours.status, theirs.status} and not self._is_random(ours, loose):
                 why = ours if ours.status is Status.INCONCLUSIVE else theirs
                 line = why.expectation.where.line

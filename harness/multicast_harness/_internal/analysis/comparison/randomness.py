@@ -11,6 +11,7 @@ import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
+from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, kinds_of
 from multicast_harness._internal.plan.types.model import Cast, End, ImpairedEnd, Plan, PlanStream
 
@@ -156,12 +157,9 @@ class LossyLinkSides:
 
     def _joined(self, device: str, *, cut: Cable | None = None, without: str = "") -> frozenset[str]:
         """Return the devices reachable from ``device`` with link ``cut`` or device ``without`` removed."""
-        import networkx  # noqa: PLC0415  slow to import, and rarely needed
-
-        graph = networkx.Graph((a.device, b.device) for a, b in self._cables if (a, b) != cut)
-        graph.add_node(device)
-        graph.remove_nodes_from([without])
-        return frozenset(networkx.node_connected_component(graph, device))
+        links = [(a.device, b.device) for a, b in self._cables if (a, b) != cut]
+        neighbours = adjacency_lists(link for link in links if without not in link)
+        return frozenset(breadth_first_search(device, neighbours.__getitem__))
 
 
 def _cables(plan: Plan) -> Iterator[Cable]:

@@ -67,6 +67,8 @@ def preload(request: RunRequest) -> None:
     modules = ["analysis.explanation.trace", "analysis.verdicts.assumptions", "analysis.verdicts.causes"]
     if any(tool.program == "corosync" for tool in request.plan.tools):
         modules += ["analysis.verdicts.outages", "analysis.verdicts.races.cluster_races"]
+    if request.backend in {"netns", "mininet"}:
+        modules.append("engine.netns.external.attachment")
     if request.compare:
         backends.preload(request.compare)
         modules.append("engine.runner.reseeding")
