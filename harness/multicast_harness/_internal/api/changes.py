@@ -23,6 +23,7 @@ from ..errors import ArgumentError
 from ..ingest.load import Site
 from ..rollouts.procedures.ordering.order_check import check_order
 from ..site_options import SiteOptions
+from .booting import BootOptions
 from .scenarios import FilePath
 from .site_options import as_strings, parse_site_options
 
@@ -45,6 +46,10 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     strict: bool = False,
     fencing: str | None = None,
     lab: bool | None = None,
+    boot: bool = False,
+    image: str = "",
+    allow_programs: bool = False,
+    write_scenario: FilePath | None = None,
     alternatives: int = 0,
     profile: Sequence[FilePath] | FilePath = (),
     platform: str = "",
@@ -73,6 +78,9 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     ``require_healthy``, a fault that the change leaves in place fails too. The site option ``multicast``
     states that the cluster's multicast "works" today, or is "lost".
 
+    ``boot`` executes the hosts' files in booted nodes, and implies ``require_healthy``. It needs
+    ``allow_programs``. ``image`` replaces the default image, and ``write_scenario`` saves the booted test.
+
     ``on_progress`` receives a description of each step, and ``on_inputs`` receives the files that were read,
     before the simulation starts. Raises HarnessError if the input cannot be read.
     """
@@ -80,7 +88,9 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     for parameter, path in (("old", old), ("new", new)):
         if path is not None and not path.exists():
             raise ArgumentError(parameter, f"{path} does not exist")
+    require_healthy |= boot
     given = parse_site_options(
+        image=image,
         platform=platform,
         network_tool=network_tool,
         profile=profile,
@@ -104,6 +114,15 @@ def check_change(  # noqa: PLR0913  one parameter for each option
     planned = old if tickets or new is None else new
     acceptances = [parse_acceptance(text, old, planned, paths) for text in as_strings(accept)]
     batch = executor or Batch()
+    booting = BootOptions(
+        boot=boot,
+        allow_programs=allow_programs,
+        image=image,
+        write_scenario=write_scenario,
+        acceptances=acceptances,
+        on_progress=on_progress,
+    )
+    booting.validate(lab=lab, has_new_files=not tickets)
 
     def compare(before: Site, after: Site) -> CheckResult:
         check = ChangeCheck(before, after, vlan, options.fencing, alternatives, needs)
@@ -134,6 +153,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         else:
             result = change_trial.suggest_lab(result, before, after)
     result = check_loading(result, before, after, decline_to_load if lab is False else load_in_namespace)
+    result = booting.revise(result, before, after)
     return evaluate(replace(result, notes=(*describe_fragments(before, after), *result.notes)))
 
 

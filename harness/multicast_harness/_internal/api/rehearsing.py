@@ -18,6 +18,7 @@ from ..rollouts.rehearsal.given_steps import read_steps
 from ..rollouts.rehearsal.inputs import read_inputs
 from ..rollouts.rehearsal.result import Rehearsal
 from ..rollouts.rehearsal.workflow import RehearsalRequest, run_rehearsal
+from .booting import BootOptions
 from .changes import apply_acceptances, command_files, complete_options, need_options
 from .scenarios import FilePath
 from .site_options import as_strings, parse_site_options
@@ -37,8 +38,10 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     fencing: str | None = None,
     flows: Sequence[str] = (),
     ignore_needs: Sequence[str] = (),
+    boot: bool = False,
     image: str = "",
     allow_programs: bool = False,
+    write_scenario: FilePath | None = None,
     multicast: str | None = None,
     accept: Sequence[str] = (),
     accept_loss: Sequence[str] = (),
@@ -63,7 +66,8 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     ``check_change``.
 
     ``image`` is the source of an image from which the labs run corosync, in the syntax of ``--image``. The
-    image that a written fix specifies runs only if ``allow_programs`` is true.
+    image that a written fix specifies runs only if ``allow_programs`` is true. With ``boot``, ``image`` is
+    for the booted hosts instead.
 
     ``on_preliminary`` receives the prediction before the first lab starts. If the lab is unavailable, fails
     or is interrupted, ``on_incomplete`` receives the result so far before the exception is raised.
@@ -85,6 +89,8 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
         image=image,
         multicast=multicast,
     )
+    if boot:
+        given = replace(given, image="")
     site_options, notes = complete_options(given, before, planned)
     if lab and site_options.image != given.image and not allow_programs:
         message = (
@@ -106,6 +112,16 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     ticket_paths = [ticket.path for ticket in tickets]
     acceptances = [parse_acceptance(text, before, after, ticket_paths) for text in as_strings(accept)]
     procedure_files = ticket_paths if steps is None else [*ticket_paths, Path(steps)]
+    booting = BootOptions(
+        boot=boot,
+        allow_programs=allow_programs,
+        image=image if boot else "",
+        write_scenario=write_scenario,
+        acceptances=acceptances,
+        on_progress=on_progress,
+        within_s=lab_within_s,
+    )
+    booting.validate(lab=lab, has_new_files=planned is not None and not tickets)
 
     inputs = read_inputs(before, after, lines, tickets, procedure_files, on_progress, site_options)
     profiles = [switch.path for switch in inputs.old.measured.values()]
@@ -114,6 +130,7 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     rollout = inputs.resolve(site_options.fencing, options)
 
     def evaluate(result: CheckResult) -> ChangeReport:
+        result = booting.revise(result, inputs.old, inputs.new)
         report = apply_acceptances(result, acceptances, intended, accept_degraded=accept_degraded)
         return replace(report, is_strict=strict, requires_healthy=True)
 

@@ -9,6 +9,7 @@ from multicast_harness._internal.assumptions import (
 )
 from .cluster_check import ClusterComparison
 from .comparison import NetworkComparison
+from .hosts.boot_result import BootResult
 from .line_diff import Unverified
 from .losses import ConnectivityLoss
 from .needs_check import NeedsComparison
@@ -32,3 +33,4 @@ class CheckResult:
     cluster: ClusterComparison | None = None
     losses: tuple[ConnectivityLoss, ...] = ()
     needs: NeedsComparison | None = None
+    boot: BootResult | None = None

@@ -21,7 +21,8 @@ from .blame import Culprit
 from .check_result import CheckResult
 from .cluster_check import ClusterComparison
 from .comparison import NetworkComparison
-from .line_diff import Unverified
+from .hosts.boot_result import BOOT_TITLE
+from .line_diff import BOOT_REMEDY, BootDoubt, Unverified
 from .losses import (
     ConnectivityLoss,
     IntendedLoss,
@@ -174,6 +175,20 @@ class ChangeReport:
             return ()
         return cluster.worse
 
+    @property
+    def needs_boot(self) -> bool:
+        """Whether a file that was not evaluated may remove a predicted fault, even if it is accepted."""
+        return any(isinstance(item, BootDoubt) and item.may_repair for item in self.result.unverified)
+
+    @property
+    def unconfirmed_failures(self) -> list[Unverified]:
+        """The doubt that replaces the predicted failures if the result ``needs_boot``."""
+        if not self.needs_boot or not any(section.is_failed for section in self._predicted_sections):
+            return []
+        reason = "the cluster has a fault unless an unevaluated file removes it"
+        remedy = next(item.remedy for item in self.result.unverified if isinstance(item, BootDoubt))
+        return [BootDoubt(file="", reason=reason, remedy=remedy)]
+
     @cached_property
     def sections(self) -> tuple[ReportSection, ...]:
         """The sections of the report: one for each invalid file and one for each simulated VLAN."""
@@ -183,14 +198,22 @@ class ChangeReport:
         if self.accepted_losses:
             title = "Accepted loss of connectivity"
             sections.append(_loss_section(title, self.accepted_losses, is_failed=False))
+        if self.needs_boot:
+            return (*sections, *(replace(section, is_failed=False) for section in self._predicted_sections))
+        return (*sections, *self._predicted_sections)
 
+    @cached_property
+    def _predicted_sections(self) -> tuple[ReportSection, ...]:
         by_vlans: dict[tuple[int, ...], list[NetworkComparison]] = {}
         for comparison in self.result.comparisons:
             by_vlans.setdefault(comparison.network.vlans, []).append(comparison)
-        sections += [_vlan_section(comparisons, self._is_tolerated) for comparisons in by_vlans.values()]
+        sections = [_vlan_section(comparisons, self._is_tolerated) for comparisons in by_vlans.values()]
 
         if self.result.cluster is not None:
             sections.append(_cluster_section(self.result.cluster, is_failed=bool(self._cluster_problems)))
+        if self.result.boot is not None:
+            lines = tuple(self.result.boot.lines())
+            sections.append(ReportSection(title=BOOT_TITLE, lines=lines, is_failed=False, responsible=()))
         if self.result.needs is not None:
             sections.append(_needs_section(self.result.needs, is_failed=bool(self.failed_needs)))
         return tuple(sections)
@@ -244,7 +267,7 @@ class ChangeReport:
     @property
     def limits(self) -> list[Doubt]:
         """The uncertain needs and the assumptions, which may withhold a pass like an unverified line."""
-        limits: list[Doubt] = [*self._undecided_needs(), *self.result.assumptions]
+        limits: list[Doubt] = [*self.unconfirmed_failures, *self._undecided_needs(), *self.result.assumptions]
         # Even in strict mode, the harmless assumptions of the needs are only listed.
         of_needs = self.result.needs.assumptions if self.result.needs else ()
         limits += [entry for entry in of_needs if can_hide_failure(entry, Context(Claim.CHANGE))]
@@ -260,7 +283,8 @@ class ChangeReport:
             reason = f"the input does not decide whether {need.after.title} is healthy"
             is_unknown = need.after.health is Health.UNKNOWN
             code = AssumptionCode.NOT_SIMULATED if is_unknown else AssumptionCode.NODE_PLACEMENT
-            yield Unverified(file="", reason=reason, code=code)
+            kind = BootDoubt if is_unknown and self.needs_boot else Unverified
+            yield kind(file="", reason=reason, code=code)
 
     @property
     def next_steps(self) -> list[NextStep]:
@@ -310,6 +334,7 @@ class ChangeReport:
             "networks": [comparison_data(comparison) for comparison in self.result.comparisons],
             "cluster": cluster_data,
             "needs": [need.as_data() for need in self.needs],
+            **({"boot": self.result.boot.as_data()} if self.result.boot else {}),
             "fenced": list(fenced),
             "need_assumptions": [assumption.as_data() for assumption in need_assumptions],
             "unverified": [asdict(item) for item in self.unverified],
@@ -337,7 +362,9 @@ class ChangeReport:
             yield from (f"  {line}" for line in section.lines)
             yield ""
         has_results = any(section.title != NEEDS_TITLE for section in self.sections)
-        if has_results and self.unverified:
+        if self.unconfirmed_failures:
+            yield "These results lack the effects of the files that were not evaluated."
+        elif has_results and self.unverified:
             yield "The changes that were not evaluated could cause loss that these results do not show."
         yield from self.notes
         yield from assumption_lines(self._listed_assumptions(), self.nodes, show_all=show_all)
@@ -352,6 +379,8 @@ class ChangeReport:
     @property
     def verdict(self) -> str:  # noqa: PLR0911  one return per result
         """The overall result of the configuration change check, as one line of text."""
+        if verdict := self._unverified_verdict():
+            return verdict
         loses_quorum = any(need.latest.name == QUORUM for need in self.failed_needs)
         for rejection in self.result.rejections:
             # A node that is cut off also loses its storage, which is only a consequence.
@@ -369,14 +398,12 @@ class ChangeReport:
                 return f"FAILED: {comparison.fencing.node} would be fenced while the change is applied"
         if self.losses:
             return _loss_verdict(self.losses, self._loss_selectors, self._correction)
-        if verdict := self._unverified_verdict():
-            return verdict
         return self._passed_verdict() + self.condition
 
     @property
     def condition(self) -> str:
         """The clauses that restrict a pass, for an unknown switch or a tolerated loss. May be empty."""
-        clauses = ""
+        clauses = self.result.boot.condition if self.result.boot else ""
         if any(comparison.needs_flooding for comparison in self.result.comparisons):
             clauses += "; this assumes that the switch, which is not in the input, does not snoop"
         for switch, outage_s in self._tolerated_outages().items():
@@ -415,7 +442,9 @@ class ChangeReport:
         if self.unverified and first.code is None:
             count = len(self.unverified)
             changes = "1 change was" if count == 1 else f"{count} changes were"
-            if required := [step for step in self.next_steps if not step.accept]:
+            if self.next_steps[0].remedy == BOOT_REMEDY:
+                next_step = BOOT_REMEDY
+            elif required := [step for step in self.next_steps if not step.accept]:
                 next_step = required[0].describe()
             elif count > 1:
                 next_step = "review and then accept with --accept FILE:LINE for each change"
@@ -432,6 +461,8 @@ class ChangeReport:
                 return _remaining_fault(need)
         if self.accepted_losses:
             return "PASSED: no host loses traffic, apart from the accepted losses"
+        if self.result.boot is not None:
+            return "PASSED: the cluster is healthy after the reboot"
         if self.result.comparisons or self.result.cluster is not None:
             return "PASSED: no host loses traffic that it receives today"
         qualifier = "other change" if self.accepted else "change"

@@ -36,6 +36,12 @@ _OPTIONS = (
         is_flag=True,
         help="Accept a loss of redundancy, such as one of two corosync links, but not an outage.",
     ),
+    click.option(
+        "--boot",
+        is_flag=True,
+        help="Boot the hosts from their files, install the change, and require a healthy cluster after a "
+        "reboot. Needs --allow-programs.",
+    ),
     common.strict_option(),
     common.all_option(help="List all unverified lines and assumptions."),
     common.json_option(),

@@ -14,7 +14,9 @@ import click
 from multicast_harness._internal.engine.runner.events import PhaseEntered
 from multicast_harness._internal.engine.runner.sensitivity import alternatives_limit
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.image_sources import SYNTAX as IMAGE_SYNTAX
 from multicast_harness._internal.terminal import fit_terminal
+from ..shared import common
 from ..shared.assumption_options import alternatives_option
 from ..shared.bundled import InputPath
 from ..shared.prediction_options import PredictionOptions, prediction_options
@@ -53,6 +55,7 @@ Examples:
   mcast check-change sw1.cfg ticket.txt
   mcast check-change running/ --commands sw1=change.txt --steps --rollback undo.txt
   mcast check-change --require-healthy --flow tcp:10.0.60.5:3260 running/ planned/
+  mcast check-change --boot --allow-programs running/ planned/
   mcast check-change --only-vlan 44 running/ planned/
   mcast check-change --markdown comment.md --junit report.xml running/ planned/
   mcast check-change --accept planned/sw1.cfg:14 running/ planned/
@@ -95,6 +98,11 @@ Exit codes:
     help="--lab tests unverified changes to collected hosts in replicas of the cluster. "
     "--no-lab does not even load changed firewall rules in a namespace.",
 )
+@click.option("--image", metavar="SOURCE", default="", help=f"Use this image for --boot: {IMAGE_SYNTAX}.")
+@click.option(
+    "--allow-programs", is_flag=True, help="Let --boot run the hosts' files, with your permissions."
+)
+@common.write_scenario_option(help="Save the test of --boot as a scenario, which pytest can run.")
 @alternatives_option
 @prediction_options
 def command(  # noqa: PLR0913  one parameter for each option
@@ -115,6 +123,10 @@ def command(  # noqa: PLR0913  one parameter for each option
     multicast: str | None = None,
     fencing: str | None = None,
     lab: bool | None = None,
+    boot: bool = False,
+    image: str = "",
+    allow_programs: bool = False,
+    scenario: Path | None = None,
     strict: bool = False,
     show_all: bool = False,
     wants_json: bool = False,
@@ -134,7 +146,7 @@ def command(  # noqa: PLR0913  one parameter for each option
     from multicast_harness._internal.api.changes import check_change  # noqa: PLC0415
 
     outputs = _outputs(markdown, junit, html)
-    if lab:
+    if lab or boot:
         from ..shared import notices  # noqa: PLC0415  loads the backends
 
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
@@ -162,6 +174,10 @@ def command(  # noqa: PLR0913  one parameter for each option
                 strict=strict,
                 fencing=fencing,
                 lab=lab,
+                boot=boot,
+                image=image,
+                allow_programs=allow_programs,
+                write_scenario=scenario,
                 profile=profile,
                 platform=platform or "",
                 network_tool=network_tool or "",

@@ -79,7 +79,7 @@ def _missing_systemd(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Itera
             continue
         if image.source.kind is SourceKind.DEBIAN and not image.source.installed:
             remedy = 'add "installed: true"'
-        elif not _is_file(prepared[image.name].root, PurePosixPath(SYSTEMD)):
+        elif not is_file(prepared[image.name].root, PurePosixPath(SYSTEMD)):
             remedy = "add the package systemd"
         else:
             continue
@@ -150,10 +150,10 @@ def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None
 
 def _has_program(image: PreparedImage, command: str, search_path: str) -> bool:
     candidates = (PurePosixPath(image.directory, folder, command) for folder in search_path.split(":"))
-    return any(_is_file(image.root, path) for path in candidates)
+    return any(is_file(image.root, path) for path in candidates)
 
 
-def _is_file(root: Path, path: PurePosixPath) -> bool:
+def is_file(root: Path, path: PurePosixPath) -> bool:
     """Return whether a path is a file in an image, whose symbolic links are relative to ``root``."""
     resolved = trees.resolve(root, path)
     return resolved is not None and os.path.isfile(resolved)  # noqa: PTH113  must not raise

@@ -1,0 +1,54 @@
+"""Validate the parameters with which ``check_change`` and ``rehearse`` boot the hosts of a site."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ..changes.change_check.acceptance import Acceptance
+from ..changes.change_check.check_result import CheckResult
+from ..errors import ArgumentError
+from ..ingest.load import Site
+from .scenarios import FilePath
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BootOptions:
+    """The caller's own arguments. They are not site options, because no input file may supply them."""
+
+    boot: bool
+    allow_programs: bool
+    image: str
+    write_scenario: FilePath | None
+    acceptances: Sequence[Acceptance]
+    on_progress: Callable[[str], None]
+    within_s: float | None = None
+
+    def validate(self, *, lab: bool | None, has_new_files: bool) -> None:
+        """Raise ArgumentError if the hosts may not be booted, or if an option needs them to be."""
+        if not self.boot:
+            if self.image or self.write_scenario is not None:
+                raise ArgumentError("image" if self.image else "write_scenario", "this option needs --boot")
+        elif not self.allow_programs:
+            remedy = "if you trust them, add --allow-programs or allow_programs=True"
+            raise ArgumentError("boot", f"booting executes the hosts' files with your permissions; {remedy}")
+        elif lab is False:
+            raise ArgumentError("boot", "booting needs a lab; omit --no-lab")
+        elif not has_new_files:
+            raise ArgumentError("boot", "booting needs the new files; give NEW as a folder or an archive")
+
+    def revise(self, result: CheckResult, old: Site, new: Site) -> CheckResult:
+        """Boot the hosts if the caller has requested and allowed it, and return the revised result."""
+        if not (self.boot and self.allow_programs):
+            return result
+        from ..rollouts.boot_check.workflow import BootCheck  # noqa: PLC0415  slow to import
+
+        check = BootCheck(
+            image=self.image,
+            destination=None if self.write_scenario is None else Path(self.write_scenario),
+            acceptances=self.acceptances,
+            on_progress=self.on_progress,
+            within_s=self.within_s,
+        )
+        return check.run(result, old, new)

@@ -1,0 +1,86 @@
+"""The part of a change's report that comes from booted hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from enum import StrEnum
+
+BOOT_TITLE = "Booted hosts"
+
+
+class BootStage(StrEnum):
+    """The states in which the booted hosts are measured, in order. ``REBOOTED`` decides the verdict."""
+
+    OLD = "old"
+    RELOADED = "reloaded"
+    REBOOTED = "rebooted"
+    RELOADED_AGAIN = "reloaded_again"
+
+
+_TITLES = {
+    BootStage.OLD: "with the old files",
+    BootStage.RELOADED: "after installing and reloading",
+    BootStage.REBOOTED: "after the reboot",
+    BootStage.RELOADED_AGAIN: "after a later reload",
+}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BootResult:
+    """The measurements. ``faults`` holds the reason for each broken need in each stage, by its name."""
+
+    image: str
+    units: tuple[str, ...]
+    """The units that were enabled because the files imply them."""
+    hosts: tuple[str, ...]
+    measured: tuple[str, ...]
+    faults: Mapping[BootStage, Mapping[str, str]]
+    unread: tuple[str, ...]
+    """The new and changed files that no program read after the reboot."""
+    is_conclusive: bool = False
+
+    def _fails_only_in(self, stage: BootStage) -> bool:
+        return bool(self.faults[stage].keys() - self.faults[BootStage.REBOOTED].keys())
+
+    @property
+    def needs_reboot(self) -> bool:
+        """Whether a need is met after the reboot, but not after the first reload."""
+        return self._fails_only_in(BootStage.RELOADED)
+
+    @property
+    def is_undone_by_reload(self) -> bool:
+        """Whether a need is met after the reboot, but not after a later reload."""
+        return self._fails_only_in(BootStage.RELOADED_AGAIN)
+
+    @property
+    def condition(self) -> str:
+        """The clauses that restrict a pass. May be empty."""
+        clauses = "; the change works only after a reboot" if self.needs_reboot else ""
+        if self.is_undone_by_reload:
+            clauses += "; a later reload of the network and the firewall undoes the change"
+        return clauses
+
+    def lines(self) -> Iterator[str]:
+        """Yield the section of the text report."""
+        yield f"image: {self.image}"
+        if self.units:
+            yield f"enabled because the files imply them: {', '.join(self.units)}"
+        yield f"measured on {', '.join(self.hosts)}: {', '.join(self.measured)}"
+        for stage, faults in self.faults.items():
+            yield f"{_TITLES[stage]}: {'broken: ' + ', '.join(faults) if faults else 'healthy'}"
+        yield from (f"no program read {name}" for name in self.unread)
+
+    def as_data(self) -> dict[str, object]:
+        """Return the measurements as a JSON object."""
+        return {
+            "image": self.image,
+            "units": list(self.units),
+            "hosts": list(self.hosts),
+            "measured": list(self.measured),
+            "faults": {stage.value: dict(faults) for stage, faults in self.faults.items()},
+            "unread": list(self.unread),
+            "is_conclusive": self.is_conclusive,
+            "needs_reboot": self.needs_reboot,
+            "is_undone_by_reload": self.is_undone_by_reload,
+        }

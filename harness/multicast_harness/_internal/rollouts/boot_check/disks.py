@@ -1,0 +1,177 @@
+"""Collect the files with which each host boots, before and after a change."""
+
+from __future__ import annotations
+
+import os
+import posixpath
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from pathlib import PurePosixPath
+
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import all_files
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.replica.kernel_state.daemon_files import (
+    AUTHKEY,
+    COROSYNC,
+    lab_corosync_file,
+    stand_in_key,
+)
+from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
+from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.site.scripts.boot_software import Software, needed_software
+from ..rehearsal.token_limits import idle_rotation_section
+
+SHARED_COROSYNC = "/etc/pve/corosync.conf"
+_UNITS = "/etc/systemd/system"
+_FOLDERS = ("/etc/", "/usr/", "/lib/", "/bin/", "/sbin/", "/opt/", "/root/", "/srv/", "/home/", "/var/spool/")
+_LOGGING = "\nlogging {\n  to_syslog: yes\n  syslog_priority: info\n  to_logfile: no\n  debug: off\n}\n"
+"""The lab reads the rings from the journal. A later section overrides an earlier one."""
+
+
+@dataclass(frozen=True, slots=True)
+class DiskFile:
+    """A file, or a link whose ``content`` is its target. ``name`` is empty unless the input has the file."""
+
+    content: bytes = field(repr=False)
+    is_executable: bool = False
+    is_link: bool = False
+    name: str = field(default="", compare=False)
+    has_mode: bool = field(default=True, compare=False)
+
+    @property
+    def text(self) -> str:
+        """The decoded content."""
+        return self.content.decode(errors="replace")
+
+
+@dataclass(frozen=True)
+class HostDisks:
+    """The two versions of a host's files, by their paths on the host."""
+
+    old: dict[str, DiskFile]
+    new: dict[str, DiskFile]
+    implied_units: list[str] = field(default_factory=list)
+
+    @cached_property
+    def changed(self) -> dict[str, DiskFile]:
+        """The added, edited and removed files, in their latest version."""
+        files = self.old | self.new
+        return {path: file for path, file in files.items() if self.old.get(path) != self.new.get(path)}
+
+    def files(self) -> list[tuple[str, DiskFile]]:
+        """Return the files of both versions with their paths."""
+        return [*self.old.items(), *self.new.items()]
+
+    def software(self) -> Iterator[tuple[Software, DiskFile]]:
+        """Yield the software that either version needs, with the file that needs it."""
+        for path, file in self.files():
+            for software in needed_software(path, file.text):
+                yield software, file
+
+
+def read_disks(sites: Sequence[Site], states: Sequence[SiteState]) -> dict[str, HostDisks]:
+    """Return the files of each host whose network files are known. Both arguments hold OLD and NEW."""
+    disks = {}
+    for name, host in states[0].hosts.items():
+        if not any(file.path for file in host.files):
+            continue
+        roots = _roots(sites, states, name)
+        old, new = (_read_disk(site, state, name, roots) for site, state in zip(sites, states, strict=True))
+        disks[name] = HostDisks(old, new if _members(sites[1], states[1], name) else old | new)
+        _add_corosync(disks[name], states, name)
+        _enable_units(disks[name])
+    return disks
+
+
+def _members(site: Site, state: SiteState, name: str) -> list[Member]:
+    """Return the files of a host. They include the old copies, which a host may load all the same."""
+    members = [*all_files(site.inputs), *site.inputs.kernel_state, *site.given]
+    network_files = {file.name for file in state.hosts[name].files}
+    owners = {member.host for member in members if member.name in network_files}
+    for owner in {member.host for member in members} - {""}:
+        if match_device_name(owner, list(state.hosts)) == name:
+            owners.add(owner)
+    return [member for member in members if member.host and member.host in owners]
+
+
+def _roots(sites: Sequence[Site], states: Sequence[SiteState], name: str) -> list[str]:
+    """Return the folders of the input that stand for the root folder of a host."""
+    roots = set()
+    for site, state in zip(sites, states, strict=True):
+        for member in _members(site, state, name):
+            if member.path and member.name.endswith(member.path):
+                roots.add(member.name.removesuffix(member.path))
+    return sorted(roots)
+
+
+def _path_below(roots: Sequence[str], name: str) -> str:
+    return next((name.removeprefix(root) for root in roots if name.startswith(f"{root}/")), "")
+
+
+def _read_disk(site: Site, state: SiteState, name: str, roots: Sequence[str]) -> dict[str, DiskFile]:
+    disk = {"/etc/hostname": DiskFile(f"{name}\n".encode())}
+    # A file outside a copy of the host's tree has the path that the parsers have derived.
+    firewall = state.firewalls.get(name)
+    for loose in (*state.hosts[name].files, *(firewall.originals if firewall else ())):
+        if not _path_below(roots, loose.name):
+            disk[loose.path] = DiskFile(loose.text.encode(), name=loose.name)
+    for member in _members(site, state, name):
+        path = member.path or _path_below(roots, member.name)
+        if path.startswith(_FOLDERS):
+            disk[path] = _read_file(member)
+    for link, target in site.inputs.links:
+        path = _path_below(roots, link)
+        destination = posixpath.normpath(posixpath.join(posixpath.dirname(link), target))
+        is_shared_file = path in disk and not _path_below(roots, destination)
+        if not is_shared_file:  # The content replaces a link to a file that several hosts share.
+            disk[path] = DiskFile(os.fsencode(target), is_link=True, name=link)
+    folders: set[str] = set()
+    for path in disk:
+        folders.update(map(str, PurePosixPath(path).parents))
+    return {path: file for path, file in disk.items() if path.startswith(_FOLDERS) and path not in folders}
+
+
+def _read_file(member: Member) -> DiskFile:
+    with member.open() as stream:
+        content = stream.read()
+    is_executable = content.startswith(b"#!") if member.mode is None else bool(member.mode & 0o111)
+    return DiskFile(content, is_executable, name=member.name, has_mode=member.mode is not None)
+
+
+def _add_corosync(disks: HostDisks, states: Sequence[SiteState], name: str) -> None:
+    """Complete corosync's files, and add a stand-in for its key, which is never read."""
+    # Proxmox VE copies an edited file from its cluster file system to each node.
+    is_shared = disks.old.get(SHARED_COROSYNC) != disks.new.get(SHARED_COROSYNC) or COROSYNC not in disks.old
+    for disk, state in zip((disks.old, disks.new), states, strict=True):
+        if name not in state.files:
+            disk[f"{_UNITS}/corosync.service"] = DiskFile(b"/dev/null", is_link=True)
+            continue
+        config = state.resolved_file(name)
+        file = disk.get(SHARED_COROSYNC if is_shared else COROSYNC)
+        if file is None and not is_shared:
+            continue
+        is_outdated = (config.major_version or CURRENT_VERSION) < CURRENT_VERSION
+        if file is None or file.is_link or is_outdated:
+            file = DiskFile(lab_corosync_file(config)[0].encode())
+        additions = _LOGGING + idle_rotation_section(config, states)
+        disk[COROSYNC] = replace(file, content=file.content + additions.encode())
+        key_file = dict(states[0].config.settings).get("totem.keyfile", AUTHKEY)
+        disk[posixpath.join("/", key_file)] = DiskFile(stand_in_key(str(config.knet.key_number)).encode())
+
+
+def _enable_units(disks: HostDisks) -> None:
+    """Enable the units that the files imply, unless the input has its own links for them."""
+    linked = {posixpath.basename(path) for path, file in disks.files() if file.is_link}
+    for disk in (disks.old, disks.new):
+        links: list[str] = []
+        for path, file in disk.items():
+            for software in needed_software(path, file.text):
+                if linked.isdisjoint(map(posixpath.basename, software.units)):
+                    links += software.units
+        for link in links:
+            unit = posixpath.basename(link)
+            disk[f"{_UNITS}/{link}"] = DiskFile(f"/lib/systemd/system/{unit}".encode(), is_link=True)
+            disks.implied_units.append(unit)

@@ -1,0 +1,232 @@
+"""Revise the predicted result of a change with the measurements of its booted hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.analysis.observations.boots import BootErrorKind
+from multicast_harness._internal.analysis.verdicts.assumptions import Selector
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.change_check.blame import Culprit
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.changes.change_check.line_diff import (
+    BootDoubt,
+    Downtime,
+    UnparsedFile,
+    Unverified,
+)
+from multicast_harness._internal.changes.change_check.needs_check import NeedChange
+from multicast_harness._internal.changes.change_check.rejections import Rejection
+from multicast_harness._internal.changes.needs.catalogue import QUORUM
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.ingest.bundles.catalogue import file_kind
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.secrets.files import is_hook
+from multicast_harness._internal.site.scripts.boot_software import is_in_known_folder, shows_missing_software
+from ..rehearsal.coverage import without_applied
+from ..rehearsal.host_links import host_table
+from ..rehearsal.token_limits import PACED_TOKEN
+from . import scripts
+from .measurement import BootMeasurement
+
+_UNEVALUATED = (
+    AssumptionCode.FILE_NOT_READ,
+    AssumptionCode.FIREWALL_INPUT,
+    AssumptionCode.FIREWALL_NOT_PARSED,
+    AssumptionCode.FIREWALL_RULE,
+    AssumptionCode.RULES_NOT_LOADED,
+)
+_MEMBERSHIPS = "memberships"
+"""The need that a ring meets if it still works after the multicast timers."""
+
+
+def with_measurements(
+    result: CheckResult, measurement: BootMeasurement, sites: Sequence[Site], *, lacks_software: bool
+) -> CheckResult:
+    """Return the result for a conclusive run. ``lacks_software`` is true if the user has accepted that."""
+    assert result.needs is not None
+    scenario, tested = measurement.scenario, _tested_files(measurement)
+    unapplied = without_applied(result, sites, (scenario.old, scenario.new)).unverified
+    settled = {doubt for doubt in result.unverified if _is_settled(doubt, tested, unapplied)}
+    unknown = [
+        change.latest.place for change in result.needs.changes if change.latest.health is Health.UNKNOWN
+    ]
+    has_unknown_rule = any(place and place[0] in tested for place in unknown)
+    has_rate_limit = any(
+        rules and rules.has_rate_limit for rules in map(scenario.new.firewall, scenario.disks)
+    )
+    is_limited = lacks_software or (
+        has_rate_limit and any(change.is_worse for change in result.needs.changes)
+    )
+    # If the model has evaluated all files, its fault stands, because it covers the worst timing and load.
+    overrules = bool(settled or has_unknown_rule) and not is_limited
+    changes = [_revise_need(change, measurement, overrules=overrules) for change in result.needs.changes]
+    outdated = {str(old) for old, new in zip(result.needs.changes, changes, strict=True) if old is not new}
+    unverified = [
+        doubt for doubt in result.unverified if doubt not in settled and doubt.reason not in outdated
+    ]
+    findings = [*_error_findings(measurement), *_state_findings(measurement), *_reload_doubts(measurement)]
+    rejections = [finding for finding in findings if isinstance(finding, Rejection)]
+    unverified += [finding for finding in findings if isinstance(finding, Unverified)]
+    needs = replace(result.needs, changes=tuple(changes))
+    comparisons = result.comparisons
+    if overrules:
+        needs = replace(needs, cause="", advice="", fenced=() if needs.keeps_quorum else needs.fenced)
+        if not scenario.network.changes(scenario.old, scenario.new):
+            comparisons = tuple(each for each in comparisons if not each.network.is_cluster)
+    assumptions = list(_assumptions(measurement))
+    for entry in result.assumptions:
+        is_settled = entry.code in _UNEVALUATED and entry.file in tested
+        if not is_settled and not entry.reason.startswith(tuple(outdated)):
+            assumptions.append(entry)
+    return replace(
+        result,
+        comparisons=comparisons,
+        needs=needs,
+        rejections=(*rejections[:1], *result.rejections),
+        unverified=tuple(unverified),
+        assumptions=tuple(dict.fromkeys(assumptions)),
+        boot=replace(measurement.summary, is_conclusive=True),
+    )
+
+
+def _tested_files(measurement: BootMeasurement) -> dict[str, str]:
+    """Return the path of each file whose effect the run has shown, by its name in the input."""
+    paths = {}
+    for host, disks in measurement.scenario.disks.items():
+        read = disks.new.keys() - measurement.unread(host)
+        for path, file in disks.files():
+            if file.name and (path in read or is_in_known_folder(path)):
+                paths[file.name] = path
+    return paths
+
+
+def _is_settled(doubt: Unverified, tested: Mapping[str, str], unapplied: Collection[Unverified]) -> bool:
+    """Return whether the run settles a doubt. ``unapplied`` are those that a rehearsal would leave open."""
+    if isinstance(doubt, BootDoubt):
+        return not doubt.file or doubt.file in tested
+    if doubt.file not in tested or type(doubt) not in {Unverified, UnparsedFile}:
+        return False
+    # An option of a bond or of corosync may matter only during a failure, which the run does not include.
+    is_option = file_kind(tested[doubt.file]) is not None and not is_hook(doubt.text)
+    return not is_option or doubt not in unapplied
+
+
+def _revise_need(change: NeedChange, measurement: BootMeasurement, *, overrules: bool) -> NeedChange:
+    """Return the measured states of a need, or the predicted ones if the run cannot replace them."""
+    name, predicted = change.latest.name, change.after
+    before, after = (measurement.needs[stage].get(name) for stage in (BootStage.OLD, BootStage.REBOOTED))
+    ring = measurement.needs[BootStage.REBOOTED][QUORUM]
+    if name == _MEMBERSHIPS and ring.health is Health.HEALTHY and overrules:
+        return replace(change, after=replace(ring, name=name, title=change.latest.title))
+    if after is None or predicted is None:
+        return change
+    if after.health is Health.BROKEN:
+        names_cause = predicted.health is Health.BROKEN and not overrules
+        reason = predicted.reason if names_cause else after.reason
+        return NeedChange(before=before, after=replace(after, reason=reason, is_guess=predicted.is_guess))
+    # A working connection does not show that its path is redundant.
+    is_replaced = predicted.health is Health.HEALTHY or (
+        overrules and predicted.health is not Health.DEGRADED
+    )
+    return NeedChange(before=before, after=after) if is_replaced else change
+
+
+def _rejection(measurement: BootMeasurement, host: str, reason: str) -> Rejection:
+    """Return a failure for which the changed files of a host are responsible."""
+    disks = measurement.scenario.disks[host]
+    culprits = []
+    for path, file in disks.changed.items():
+        if file.name:
+            change = "changed" if path in disks.old else "added"
+            culprits.append(
+                Culprit(file=file.name, line=0, change=change if path in disks.new else "removed")
+            )
+    return Rejection(title="Boot error", reason=reason, responsible=tuple(culprits), consequence=reason)
+
+
+def _error_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverified]:
+    errors = measurement.errors(BootStage.REBOOTED)
+    incomplete = {(error.host, error.unit) for error in errors if shows_missing_software(error.describe())}
+    for error in errors:
+        if (error.host, error.unit) in incomplete or error.kind == BootErrorKind.SETTING:
+            continue  # These are gaps, which the user has accepted.
+        if measurement.is_new(error):
+            yield _rejection(measurement, error.host, f"after the reboot, {error.describe()}")
+        else:
+            reason = f"with the old and the new files, {error.describe()}"
+            yield Unverified(
+                file="", reason=reason, code=AssumptionCode.BOOT_ERROR, remedy="correct the error"
+            )
+
+
+def _reload_doubts(measurement: BootMeasurement) -> Iterator[Downtime]:
+    """Yield the needs that are met today and after the reboot, but not between the reload and the reboot."""
+    faults = measurement.summary.faults
+    for name, fault in faults[BootStage.RELOADED].items():
+        if name not in faults[BootStage.OLD] and name not in faults[BootStage.REBOOTED]:
+            yield Downtime(
+                file="",
+                reason=f"a reload breaks {name} until the reboot: {fault}",
+                code=AssumptionCode.UNKNOWN_EFFECT,
+                remedy="correct the change",
+            )
+
+
+def _state_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverified]:
+    """Yield the harm that no need shows: a lost firewall, a new rate limit, and lost addresses or routes."""
+    scenario = measurement.scenario
+    for host in scenario.disks:
+        before, after = (measurement.listing(host, stage) for stage in (BootStage.OLD, BootStage.REBOOTED))
+        lost = before - after
+        saved = scenario.new.firewalls.get(host)
+        has_saved_rules = saved is not None and any(table.rules for table in saved.tables)
+        problems = [f"has lost its {line}" for line in _unexplained(sorted(lost), host, measurement)]
+        if scripts.HAS_RULES in lost and (scripts.DENIES in lost or has_saved_rules):
+            yield _rejection(
+                measurement, host, f"after the reboot, the firewall of {host} is no longer loaded"
+            )
+        elif scripts.DENIES in lost:
+            problems.append("no longer drops the packets that its firewall does not list")
+        if any(line.startswith(scripts.RATE_LIMIT) for line in after - before):
+            problems.append("has a new rate limit, which the light load of the lab does not test")
+        for problem in problems:
+            yield Unverified(
+                file="", reason=f"after the reboot, {host} {problem}", code=AssumptionCode.HOST_SETTING
+            )
+
+
+def _unexplained(lost: Sequence[str], host: str, measurement: BootMeasurement) -> Iterator[str]:
+    """Yield the lost lines about routes and interfaces, except for the changes that the model evaluates."""
+    scenario = measurement.scenario
+    old, new = (host_table(state.hosts[host], ()) for state in (scenario.old, scenario.new))
+    for line in lost:
+        if line.startswith(scripts.ROUTE) and old.routes == new.routes:
+            yield line
+        elif line.startswith(scripts.INTERFACE):
+            before, after = (table.links.get(line.split()[1]) for table in (old, new))
+            if before is None or (
+                after and (before.master, before.addresses) == (after.master, after.addresses)
+            ):
+                yield line
+
+
+def _assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
+    yield AssumptionCode.CLUSTER_TRAFFIC_ONLY.assumption(
+        file=SOURCE, reason="the booted hosts were tested only with the measured needs; --flow adds others"
+    )
+    yield AssumptionCode.REPLICA_STAND_IN.assumption(
+        file=SOURCE,
+        reason="the image and a stand-in for corosync's key replace the files that the input lacks",
+    )
+    yield PACED_TOKEN
+    yield from measurement.scenario.network.assumptions
+    for entry in Selector(measurement.history).defaults_of_run():
+        if entry.code is AssumptionCode.PROFILE_VALUE:
+            yield entry
+    for entry in measurement.history.plan.assumptions:
+        if entry.code is AssumptionCode.BOOT_SETTING:  # A changed setting is a gap instead.
+            yield AssumptionCode.HOST_SETTING.assumption(file=SOURCE, reason=entry.reason)

@@ -1,0 +1,122 @@
+"""Find the differences between the booted hosts and the real ones that could reverse a result."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path, PurePosixPath
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.needs.catalogue import QUORUM
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.engine.images.prepared import DEFAULT_PATH
+from multicast_harness._internal.engine.runner.images import is_file
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
+from multicast_harness._internal.site.scripts import boot_software
+from multicast_harness._internal.site.scripts.boot_limits import find_limits
+from multicast_harness._internal.site_options import MULTICAST_WORKS
+from ..procedures.ordering.assessments import assessment_of
+from .disks import DiskFile, HostDisks
+from .measurement import BootMeasurement
+
+_OTHER_IMAGE = "add the missing program to the host's files, or use --image"
+_STARTS_PROGRAMS = ("/udev/", "/systemd/")
+
+
+def obstacles(states: Sequence[SiteState], disks: Mapping[str, HostDisks]) -> Iterator[str]:
+    """Yield the reasons why a site cannot be booted at all."""
+    old, new = states
+    if old.files.keys() != new.files.keys() or old.switches.keys() != new.switches.keys():
+        yield "the change adds or removes a node or a switch"
+    for node in sorted(old.files.keys() - disks.keys()):
+        yield f"the input has no network files of {node}"
+
+
+def has_removed_secret(text: str) -> bool:
+    """Return whether a file has lost more than its comments and messages to the secret filter."""
+    code = boot_software.without_comments(text)
+    return has_hidden_payload(code) or HIDDEN in code.replace(f'"{HIDDEN}"', "")
+
+
+def input_gaps(
+    sites: Sequence[Site], state: SiteState, disks: Mapping[str, HostDisks], root: Path
+) -> Iterator[Unverified]:
+    """Yield the gaps that the files show. ``state`` is NEW, and ``root`` contains the image."""
+    needed: dict[str, str] = {}
+    for name, host in disks.items():
+        needed |= {software.program: file.name for software, file in host.software()}
+        for path, file in host.new.items():
+            yield from _file_gaps(path, file, host.old.get(path))
+        firewall = state.firewalls.get(name)
+        if firewall and firewall.tables and not any(file.path for file in firewall.originals):
+            yield _gap(firewall.files[0][1], f"the input does not show which file loads the rules of {name}")
+    for shared in state.shared_firewall.originals if state.shared_firewall else ():
+        needed |= {
+            each.program: shared.name for each in boot_software.needed_software(shared.path, shared.text)
+        }
+    for program, name in needed.items():
+        if not any(is_file(root, PurePosixPath(folder, program)) for folder in DEFAULT_PATH.split(":")):
+            reason = f"the hosts' files need {program}, which is not in the image"
+            yield Unverified(file=name, reason=reason, code=AssumptionCode.IMAGE, remedy=_OTHER_IMAGE)
+    for snapshot in sites[0].inputs.snapshots:
+        reason = (
+            "a collected archive lacks the host's own units and scripts, so the host has booted without them"
+        )
+        remedy = "give a copy of each host's files instead"
+        yield Unverified(
+            file=snapshot.name, reason=reason, code=AssumptionCode.REPLICA_INCOMPLETE, remedy=remedy
+        )
+
+
+def _gap(file: str, reason: str, line: int = 0) -> Unverified:
+    return Unverified(file=file, line=line, reason=reason, code=AssumptionCode.BOOT_SETTING)
+
+
+def _file_gaps(path: str, file: DiskFile, old: DiskFile | None) -> Iterator[Unverified]:
+    if file != old and boot_software.is_scheduled(path):
+        yield _gap(file.name, "a scheduled job may run only after the measurement")
+    if file.is_link:
+        return
+    if has_removed_secret(file.text):
+        yield _gap(file.name, "a secret or a command has been removed from this file")
+    if file.is_executable and not file.has_mode:
+        yield _gap(file.name, "the input does not show whether this script is executable")
+    lines, old_lines = file.text.split("\n"), old.text.split("\n") if old else []
+    for number, reason in find_limits(path, file.text):
+        if lines[number - 1] not in old_lines or any(folder in path for folder in _STARTS_PROGRAMS):
+            yield _gap(file.name, reason, number)
+
+
+def run_gaps(measurement: BootMeasurement, old_site: Site) -> Iterator[Unverified]:
+    """Yield the gaps that the run shows."""
+    for error in measurement.errors(BootStage.REBOOTED):
+        if boot_software.shows_missing_software(error.describe()):
+            reason = f"the lab lacks a program or a kernel feature: {error.describe()}"
+            yield Unverified(file="", reason=reason, code=AssumptionCode.IMAGE, remedy=_OTHER_IMAGE)
+    for host, disks in measurement.scenario.disks.items():
+        if not measurement.is_complete(host):
+            reason = f"{host} did not finish installing the change or rebooting"
+            yield Unverified(file="", reason=reason, remedy="use --write-scenario, and run that scenario")
+            continue
+        for path in measurement.unread(host):
+            if path in disks.changed and not boot_software.is_in_known_folder(path):
+                reason = f"no software in the image has read {path}"
+                name = disks.new[path].name
+                yield Unverified(file=name, reason=reason, code=AssumptionCode.IMAGE, remedy=_OTHER_IMAGE)
+    for reason in _start_mismatches(measurement, old_site):
+        remedy = "add the missing files of the hosts and switches to OLD"
+        yield Unverified(file="", reason=reason, code=AssumptionCode.START_MISMATCH, remedy=remedy)
+
+
+def _start_mismatches(measurement: BootMeasurement, site: Site) -> Iterator[str]:
+    start, symptom = assessment_of(measurement.scenario.old), measurement.health(BootStage.OLD).symptom
+    for mismatch in start_mismatches(start, site, keeps_connections=False, measured=symptom):
+        yield mismatch.reason
+    quorum = measurement.needs[BootStage.OLD][QUORUM]
+    stated = site.options.multicast
+    if stated and (stated == MULTICAST_WORKS) != (quorum.health is Health.HEALTHY):
+        yield f"OLD boots into a {quorum.health} cluster, which contradicts --multicast {stated}"

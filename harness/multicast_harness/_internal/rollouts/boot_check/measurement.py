@@ -1,0 +1,136 @@
+"""Read the needs, the boot errors and the state of the hosts from the records of a boot scenario."""
+
+from __future__ import annotations
+
+import re
+from functools import cached_property
+
+from multicast_harness._internal.analysis.observations.boots import BootError
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.redundancy import describe_down_links, down_links
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootResult, BootStage
+from multicast_harness._internal.changes.needs.assessment import NeedResult, Pair
+from multicast_harness._internal.changes.needs.catalogue import QUORUM
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.health.measurement import RunHealth, measure_health
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.site.cluster import Transport
+from ..procedures.ordering.assessments import assessment_of
+from . import scripts
+from .disks import SHARED_COROSYNC
+from .scenario import BootScenario
+
+_POSITION = re.compile(r"(?<=line )\d+|(?<=line: )\d+|(?<=:) ?\d+(?=:)|\[\d+\]")
+"""Matches the line numbers and process IDs, in which two occurrences of one error can differ."""
+
+
+class BootMeasurement:
+    """The results of one run of a ``scenario``."""
+
+    def __init__(self, scenario: BootScenario, history: History) -> None:
+        self.scenario, self.history = scenario, history
+        self._cluster = next(tool for tool in history.plan.tools if isinstance(tool, PlanCorosync))
+        self.needs = {stage: self._needs(stage) for stage in BootStage}
+
+    def health(self, stage: BootStage) -> RunHealth:
+        """Return the health of the cluster at the end of a stage."""
+        period = self.scenario.periods[stage]
+        names = {node: node for node in self._cluster.hosts}
+        return measure_health(self.history, self._cluster, (period.since_s, period.check_s), names)
+
+    def _needs(self, stage: BootStage) -> dict[str, NeedResult]:
+        health, at_s = self.health(stage), self.scenario.periods[stage].check_s
+        symptom = health.symptom
+        works = all(map(health.is_working, self._cluster.hosts)) and not (
+            symptom.is_split or symptom.is_stalled
+        )
+        ring_fault = "" if works else symptom.describe()
+        needs = {QUORUM: _result(QUORUM, QUORUM, ring_fault, [])}
+        has_links = self.scenario.state(stage).config.transport is Transport.KNET
+        down = down_links(self.history, self._cluster, at_s) if has_links else ()
+        probes = self.scenario.probes.names.get(at_s, {})
+        for need in assessment_of(self.scenario.state(stage)).catalogue:
+            if need.link is not None:
+                links = [link for link in down if link.link == need.link]
+                fault = describe_down_links(links)[0] if links else ring_fault
+                pairs = [(link.node, link.peer) for link in links]
+                needs[need.name] = _result(need.name, need.title, fault, pairs, is_redundant=works)
+            elif need.name in probes and not need.faults:
+                results = [self.history.connections.failed(name, at_s) for name in probes[need.name]]
+                if None in results:
+                    continue
+                pairs = sorted(set().union(*filter(None, results)))
+                fault = " cannot connect to ".join(pairs[0]) if pairs else ""
+                needs[need.name] = _result(need.name, need.title, fault, pairs)
+        return needs
+
+    def errors(self, stage: BootStage) -> list[BootError]:
+        """Return the errors of the boot with which the stage ``OLD`` or ``REBOOTED`` begins."""
+        period = self.scenario.periods[stage]
+        is_first = stage is BootStage.OLD
+        errors = [error for error in self.history.boot_errors if error.at_s <= period.check_s]
+        return [error for error in errors if (error.boot == 1) is is_first]
+
+    def is_new(self, error: BootError) -> bool:
+        """Return whether the old files have booted without an error."""
+        return _identity(error) not in map(_identity, self.errors(BootStage.OLD))
+
+    def listing(self, host: str, stage: BootStage) -> set[str]:
+        """Return the lines with which a host has listed its state in the stage ``OLD`` or ``REBOOTED``."""
+        for execution in self.history.programs.executions:
+            started = execution.started
+            is_due = started.at_s >= self.scenario.periods[stage].since_s
+            if is_due and (started.program, started.host) == (scripts.INSPECT, host):
+                return {line.text for line in execution.lines}
+        return set()
+
+    def is_complete(self, host: str) -> bool:
+        """Return whether a host has installed the change, and has listed its state after the reboot."""
+        if not self.listing(host, BootStage.REBOOTED):
+            return False
+        exited = self.history.programs.latest(scripts.INSTALL, host).exited
+        return exited is not None and exited.status == 0
+
+    def unread(self, host: str) -> list[str]:
+        """Return the paths of the files from NEW that no program of a host has read after the reboot."""
+        listing = self.listing(host, BootStage.REBOOTED) | {scripts.READ + SHARED_COROSYNC}
+        files = self.scenario.disks[host].new
+        paths = [path for path, file in files.items() if file.name and not file.is_link]
+        return [path for path in paths if scripts.READ + path not in listing]
+
+    @cached_property
+    def summary(self) -> BootResult:
+        """The measurements for the report."""
+        faults = {}
+        for stage, needs in self.needs.items():
+            faults[stage] = {name: need.reason for name, need in needs.items() if need.reason}
+        units: set[str] = set()
+        unread = []
+        for host, disks in self.scenario.disks.items():
+            units.update(disks.implied_units)
+            unread += [disks.new[path].name for path in self.unread(host) if path in disks.changed]
+        return BootResult(
+            image=str(self.scenario.image),
+            units=tuple(sorted(units)),
+            hosts=tuple(self.scenario.disks),
+            measured=tuple(self.needs[BootStage.REBOOTED]),
+            faults=faults,
+            unread=tuple(unread),
+        )
+
+
+def _result(
+    name: str, title: str, fault: str, pairs: list[Pair], *, is_redundant: bool = False
+) -> NeedResult:
+    return NeedResult(
+        name=name,
+        title=title,
+        health=Health.BROKEN if fault else Health.HEALTHY,
+        reason=fault and f"on the booted hosts, {fault}",
+        is_redundant=is_redundant,
+        pairs=dict.fromkeys(pairs, Health.BROKEN),
+    )
+
+
+def _identity(error: BootError) -> tuple[str, str]:
+    return error.host, _POSITION.sub("", " ".join(error.messages) or error.unit)

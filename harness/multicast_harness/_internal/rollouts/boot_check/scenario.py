@@ -1,0 +1,202 @@
+"""Write the scenario that boots OLD, installs NEW, reloads, reboots and reloads again."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
+from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.image_sources import ImageSource
+from multicast_harness._internal.ingest.site_network.builder import stand_in_switch
+from multicast_harness._internal.output import FolderFile
+from multicast_harness._internal.replica.lab_corosync import with_image
+from multicast_harness._internal.replica.linux_states import Section, format_commands
+from multicast_harness._internal.replica.site_replica import DEFAULT_MEMBERSHIP_S
+from multicast_harness._internal.scenario.sections.network import NIC_NAME
+from multicast_harness._internal.site.cluster import Transport
+from multicast_harness._internal.site.linux_commands import command
+from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from multicast_harness._internal.testing.scenario_data import BlockList, OneLine
+from multicast_harness._internal.testing.trial import duration
+from ..procedures.ordering.assessments import assessment_of
+from ..procedures.ordering.steps import RolloutStep, perform
+from ..rehearsal.multicast_timers import MulticastTimers
+from ..rehearsal.network import RehearsalNetwork, uses_multicast
+from ..rehearsal.probes import NeedProbes
+from ..rehearsal.scenario import CLUSTER, RehearsalScenario
+from ..rehearsal.schedule import Slot, new_ring_s
+from ..rehearsal.token_limits import message_bytes, pacing_commands
+from . import scripts
+from .disks import DiskFile, HostDisks
+
+_SPARE = "unplugged"
+_START_S = 45
+"""The time for a boot, including the forward delay of a switch port."""
+_WINDOW_S = 30
+_QUERY_CYCLE_S = 130
+"""The time for which the rebooted cluster must work, so that a loss between two queries shows."""
+_PAUSE_S = 5
+_OFF_S = 100
+"""The time for a shutdown, which exceeds systemd's timeout for a unit that does not stop."""
+
+
+class Period(NamedTuple):
+    """A stage begins at ``start_s``, and is measured from ``since_s`` to ``check_s``."""
+
+    start_s: int
+    since_s: int
+    check_s: int
+
+
+class BootScenario:
+    """The scenario for the ``states`` OLD and NEW. The hosts without ``disks`` are those of a rehearsal."""
+
+    def __init__(
+        self, states: Sequence[SiteState], disks: Mapping[str, HostDisks], image: ImageSource
+    ) -> None:
+        self.old, self.new = states
+        self.disks, self.image = disks, image
+        self.network = RehearsalNetwork(states)
+        self.periods = self._schedule()
+        self.probes = NeedProbes()
+        for stage, period in self.periods.items():
+            self.probes.add(period.check_s, list(self._needs(stage)), is_full=True)
+
+    def state(self, stage: BootStage) -> SiteState:
+        """Return the version of the site whose files a stage has."""
+        return self.old if stage is BootStage.OLD else self.new
+
+    def _needs(self, stage: BootStage) -> Iterator[Need]:
+        for need in assessment_of(self.state(stage)).catalogue:
+            # The quorum device does not run, so its port is probed like that of a service.
+            yield replace(need, kind=NeedKind.SERVICE) if need.kind is NeedKind.DEVICE else need
+
+    def _schedule(self) -> dict[BootStage, Period]:
+        timers = MulticastTimers(self.network)
+        periods, start_s = {}, 0
+        for stage in BootStage:
+            state, is_decisive = self.state(stage), stage is BootStage.REBOOTED
+            settling_s = _START_S + new_ring_s(state)
+            if uses_multicast(state) or is_decisive:  # A script may start a querier that the model lacks.
+                settling_s += max(timers.settling_s(self.old, state), DEFAULT_MEMBERSHIP_S)
+            window_s = max(_QUERY_CYCLE_S if is_decisive else _WINDOW_S, assessment_of(state).loss_cycle_s)
+            start_s += _OFF_S if is_decisive else 0
+            since_s = start_s + math.ceil(settling_s)
+            periods[stage] = Period(start_s, since_s, since_s + math.ceil(window_s))
+            start_s = periods[stage].check_s + _PAUSE_S
+        return periods
+
+    def files(self) -> Iterator[tuple[str, str, DiskFile]]:
+        """Yield each file's name in the scenario's folder, its path on the host, and the file."""
+        for name, text in scripts.SCRIPTS.items():
+            yield f"common{scripts.FOLDER}/{name}", "", DiskFile(text.encode())
+        for host, disks in self.disks.items():
+            root = f"hosts/{host}"
+            for path, file in disks.old.items():
+                yield f"{root}{path}", path, file
+            for path in sorted(disks.changed.keys() & disks.new.keys()):
+                yield f"{root}{scripts.FOLDER}/new{path}", path, disks.new[path]
+            watched = {path for path, file in disks.new.items() if file.name and not file.is_link}
+            for name, paths in (("removed", disks.old.keys() - disks.new.keys()), ("watched", watched)):
+                listing = "".join(f"{path}\n" for path in sorted(paths))
+                yield f"{root}{scripts.FOLDER}/{name}", "", DiskFile(listing.encode())
+
+    def sections(self, folder: str) -> Section:
+        """Return the scenario, whose ``files`` are in ``folder``."""
+        start = Slot(transition=perform(self.old, RolloutStep(text="")), at_s=0, check_s=1)
+        replica = RehearsalScenario([start], self.network, fences=False, is_virtual=False).sections
+        linux_states = {}
+        for name, node in replica["network"]["nodes"].items():
+            if name in self.disks:
+                del node["linux"]
+                for card in self._other_cards(name):
+                    replica["network"]["switches"][_SPARE] = stand_in_switch([DEFAULT_VLAN])
+                    node["nics"][card] = OneLine(on=_SPARE, vlan=DEFAULT_VLAN, port="down")
+                node["init"] = OneLine(files=[f"{folder}/common", f"{folder}/hosts/{name}"])
+            else:
+                linux_states |= {block: replica["linux_states"][block] for block in node["linux"]["state"]}
+        programs = {}
+        for name in scripts.SCRIPTS:
+            run = ["sh", f"{scripts.FOLDER}/{name}"]
+            programs[name] = OneLine(on=list(self.disks), run=run, autostart=False, may_exit=True)
+        size = message_bytes((self.old, self.new))
+        cluster = OneLine(corosync=list(self.new.files), tool="system", messages="0.1/s", size=size)
+        steps = sorted(self._steps(), key=lambda step: step[0])
+        timeline = [OneLine(at=duration(at_s), **action) for at_s, action in steps]
+        sections = {
+            "scenario": "The cluster is healthy after a change and a reboot",
+            "source": "mcast --boot",
+            "speed": 1,
+            "duration": duration(self.periods[BootStage.RELOADED_AGAIN].check_s + _PAUSE_S),
+            "network": replica["network"],
+            "traffic": {CLUSTER: cluster, **self.probes.traffic()},
+            "programs": programs,
+            "timeline": BlockList([*replica["timeline"], *timeline]),
+            "expect": BlockList(self._expectations()),
+        }
+        if linux_states:
+            sections["linux_states"] = linux_states
+        return with_image(sections, self.image, self.disks)
+
+    def _other_cards(self, host: str) -> list[str]:
+        """Return the cards that carry no address. They stay unplugged, but the host's files expect them."""
+        names = set()
+        for state in (self.old, self.new):
+            for name, interface in state.hosts[host].device.network.interfaces.items():
+                if not interface.kind and name != "lo" and re.fullmatch(NIC_NAME, name):
+                    names.add(name)
+        return sorted(names - {card.name for card in self.network.cards if card.host == host})
+
+    def _steps(self) -> Iterator[tuple[int, Section]]:
+        old, reloaded, rebooted, again = self.periods.values()
+        if changes := self.network.changes(self.old, self.new):
+            yield reloaded.start_s, {"configure": changes}
+        yield old.check_s, {"start_program": scripts.INSPECT}
+        yield reloaded.start_s, {"start_program": scripts.INSTALL}
+        yield reloaded.check_s, {"start_program": scripts.WATCH}
+        yield rebooted.check_s, {"start_program": scripts.INSPECT}
+        yield again.start_s, {"start_program": scripts.RELOAD}
+        for host in self.disks:
+            yield old.start_s, self._prepare_cards(host)
+            yield rebooted.start_s - _OFF_S, {"shutdown": host}
+            yield rebooted.start_s, {"boot": host}
+            yield rebooted.start_s + 1, self._prepare_cards(host)
+
+    def _prepare_cards(self, host: str) -> Section:
+        """Return the step that turns off segmentation offload and paces the token, as in a rehearsal."""
+        uses_queues = any(software.program == "tc" for software, _ in self.disks[host].software())
+        commands = []
+        for card in self.network.cards:
+            if card.host == host:
+                commands.append(command("ip", "link", "set", card.name, "gso_max_segs", 1))
+                if not uses_queues:
+                    commands += pacing_commands(card.name, len(self.new.files))
+        return {"linux": {"node": host, "commands": format_commands(commands)}}
+
+    def _expectations(self) -> Iterator[Section]:
+        period = self.periods[BootStage.REBOOTED]
+        at, since = duration(period.check_s), duration(period.since_s)
+        yield OneLine(exits=scripts.INSTALL)
+        yield OneLine(
+            cluster=CLUSTER,
+            at=at,
+            ring="whole",
+            quorate=list(self.new.files),
+            since=since,
+            new_rings=0,
+            longest_pause=duration(_WINDOW_S),
+        )
+        if self.new.config.transport is Transport.KNET:
+            yield OneLine(cluster=CLUSTER, at=at, links="up")
+        for names in self.probes.names.get(period.check_s, {}).values():
+            yield from (OneLine(connects=name, at=at) for name in names)
+
+
+def folder_file(file: DiskFile) -> FolderFile:
+    """Return the form in which a file of a host is written next to a scenario."""
+    return FolderFile(file.content, 0o755 if file.is_executable else 0o644, file.is_link)

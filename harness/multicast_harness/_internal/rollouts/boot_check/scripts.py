@@ -1,0 +1,51 @@
+"""The shell scripts that install a change on a booted host, reload it and list its state."""
+
+from __future__ import annotations
+
+FOLDER = "/var/lib/mcast"
+"""The folder with the scripts, the ``new`` files, and the lists of the ``removed`` and ``watched`` files."""
+INSTALL, RELOAD, WATCH, INSPECT = "install", "reload", "watch", "inspect"
+HAS_RULES, DENIES = "firewall has rules", "firewall denies by default"
+RATE_LIMIT, READ, INTERFACE, ROUTE = "limit ", "read ", "interface ", "route "
+"""The prefixes of the other lines that ``INSPECT`` prints."""
+
+SCRIPTS = {
+    INSTALL: f"""set -e
+cd {FOLDER}
+xargs -r -d '\\n' rm -f < removed
+if [ -d new ]; then
+    (cd new; find . ! -type d -print0 | tar -c --null -T -) | tar -x -C /
+fi
+systemctl daemon-reload
+udevadm control --reload || true
+systemctl restart systemd-sysctl || true
+sh {RELOAD}
+systemctl --no-block restart corosync || true
+""",
+    RELOAD: """for unit in nftables netfilter-persistent ufw; do
+    if systemctl -q is-enabled $unit; then systemctl restart $unit; fi
+done
+if systemctl -q is-active systemd-networkd; then networkctl reload; fi
+if command -v ifreload > /dev/null; then ifreload -a; else systemctl try-restart networking; fi
+exit 0
+""",
+    # The access times show which files the next boot reads.
+    WATCH: f"xargs -r -d '\\n' touch -c -a -d @0 < {FOLDER}/watched\n",
+    INSPECT: f"""rules=$({{ nft -s list ruleset; iptables-save; iptables-legacy-save; }} 2> /dev/null)
+echo "$rules" | awk '
+    /^table / {{ skip = $2 == "ip6" }}
+    /^\\*/ {{ skip = 0 }}
+    skip {{ next }}
+    /hook input.*policy drop|^:INPUT DROP|^-A [^ ]+ -j (DROP|REJECT)|^\\t\\t(counter )?(drop|reject)/ {{
+        print "{DENIES}"
+    }}
+    /^-A |^\\t\\t/ && !/^\\t\\ttype / {{ print "{HAS_RULES}" }}
+    /limit rate|-m (hashlimit|limit|statistic)|quota/ && !/LOG|log/ {{ print "{RATE_LIMIT}" ++limits }}
+' | sort -u
+ip -o link show up | sed -nE 's/^[0-9]+: ([^:@]+).* (master [^ ]+).*/{INTERFACE}\\1 \\2/p'
+ip -br link show up | sed -E 's/^([^@ ]+).*/{INTERFACE}\\1 up/'
+ip -o address show scope global | awk '{{ print "{INTERFACE}" $2, "address", $4 }}'
+{{ ip route; ip -6 route; }} | awk '$2 == "via" {{ print "{ROUTE}" $1, $2, $3 }}'
+xargs -r -d '\\n' stat -c '%X %n' < {FOLDER}/watched 2> /dev/null | sed -n 's/^[1-9][0-9]* /{READ}/p'
+""",
+}

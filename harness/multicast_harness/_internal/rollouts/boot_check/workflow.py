@@ -1,0 +1,125 @@
+"""Boot the hosts of a site, and add the findings to the predicted result of a change."""
+
+from __future__ import annotations
+
+import math
+import tempfile
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.acceptance import Acceptance, is_accepted
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, Unverified
+from multicast_harness._internal.changes.needs.cablings.search import Cablings
+from multicast_harness._internal.changes.needs.lost_multicast import with_lost_multicast
+from multicast_harness._internal.engine.images.preparation import prepare
+from multicast_harness._internal.errors import LabError, RuleRejectedError, ScenarioError
+from multicast_harness._internal.image_sources import ImageSource, SourceKind, parse_source
+from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.output import write_output_folder
+from multicast_harness._internal.replica.budget import Budget, OutOfTimeError
+from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
+from multicast_harness._internal.replica.trial_lab import StalledError
+from multicast_harness._internal.site.host_settings.tools import Tool
+from ..rehearsal.workflow import _choose_backend as choose_backend
+from ..rehearsal.workflow import _ProgressReporter as ProgressReporter
+from . import gaps
+from .disks import HostDisks, read_disks
+from .findings import with_measurements
+from .measurement import BootMeasurement
+from .saved_test import check_destination, save_test
+from .scenario import BootScenario, folder_file
+
+DEFAULT_RELEASE = "bookworm"
+BASE_PACKAGES = (
+    *("systemd-sysv", "udev", "dbus", "ifupdown2", "corosync"),
+    *("iptables", "iptables-persistent", "nftables", "procps", "iputils-ping"),
+)
+"""The packages of every default image. They are fixed, so that most sites share one cached image."""
+_CONFLICTS = {"ufw": "iptables-persistent", "ifupdown": "ifupdown2"}
+
+
+def choose_image(given: str, disks: Mapping[str, HostDisks], network_tool: str) -> ImageSource:
+    """Return the user's image, or else Debian. A release without packages gets those that the files imply."""
+    source = parse_source(given or f"debian:{DEFAULT_RELEASE}").resolve(Path())
+    if source.kind is not SourceKind.DEBIAN:
+        return source
+    implied = {"ifupdown", "bridge-utils", "ifenslave", "vlan"} if network_tool == Tool.IFUPDOWN else set()
+    for host in disks.values():
+        implied.update(software.package for software, _ in host.software() if software.package)
+    replaced = {_CONFLICTS.get(package) for package in implied}
+    packages = (*(package for package in BASE_PACKAGES if package not in replaced), *sorted(implied))
+    return replace(source, packages=source.packages or packages, installed=True)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class BootCheck:
+    """Executes the files of a site's hosts. ``destination`` is the file in which to save the test."""
+
+    image: str
+    destination: Path | None
+    acceptances: Sequence[Acceptance]
+    on_progress: Callable[[str], None]
+    within_s: float | None = None
+
+    def run(self, result: CheckResult, old: Site, new: Site) -> CheckResult:
+        """Return the revised result. Raises HostError if this host cannot boot nodes, and ImageError."""
+        sites = old, new
+        if self.destination is not None:
+            check_destination(self.destination, [Path(name) for name in (*old.arguments, *new.arguments)])
+        if result.needs is None:
+            return _not_booted(result, "the input has no valid cluster configuration")
+        states = with_lost_multicast(Cablings(sites, None, (), ()).versions.states, old)
+        disks = read_disks(sites, states)
+        if obstacle := next(gaps.obstacles(states, disks), ""):
+            return _not_booted(result, obstacle)
+        backend = choose_backend()
+        image = choose_image(self.image, disks, old.parser.network_tool)
+        root = prepare(image, Path(), self.on_progress).root
+        found = list(gaps.input_gaps(sites, states[1], disks, root))
+        try:
+            measurement = self._measure(BootScenario(states, disks, image), backend)
+        except (ScenarioError, LabError, RuleRejectedError, StalledError, OutOfTimeError) as error:
+            reason = error.problems[0].message if isinstance(error, ScenarioError) else str(error)
+            return _not_booted(_with_doubts(result, found), reason or "the time limit was reached")
+        found += gaps.run_gaps(measurement, old)
+        if all(is_accepted(gap, self.acceptances) for gap in found):
+            lacks_software = any(gap.code is AssumptionCode.IMAGE and gap.file for gap in found)
+            result = with_measurements(result, measurement, sites, lacks_software=lacks_software)
+        else:
+            result = replace(result, boot=measurement.summary)
+        if self.destination is not None:
+            limits = [gap.reason for gap in found] + [rejection.reason for rejection in result.rejections]
+            result = replace(result, notes=(*result.notes, *save_test(self.destination, measurement, limits)))
+        return _with_doubts(result, found)
+
+    def _measure(self, scenario: BootScenario, backend: str) -> BootMeasurement:
+        progress = ProgressReporter(self.on_progress)
+        progress.announce(f"booting, changing and rebooting {len(scenario.disks)} hosts")
+        budget = Budget(math.inf if self.within_s is None else self.within_s)
+        with (
+            tempfile.TemporaryDirectory(prefix="mcast-boot-") as name,
+            closing(ScenarioRuns(backend, Path(name), budget, progress.show_time)) as runs,
+        ):
+            folder = Path(name, "files")
+            files = {stored: folder_file(file) for stored, _, file in scenario.files()}
+            write_output_folder(folder, files, option="TMPDIR")
+            history, _ = runs.wait(runs.submit(scenario, lambda: scenario.sections(str(folder))))
+        return BootMeasurement(scenario, history)
+
+
+def _with_doubts(result: CheckResult, doubts: Sequence[Unverified]) -> CheckResult:
+    """Add the doubts about a boot. The doubts that it has left open no longer advise one."""
+    remedy = "resolve the doubts about the booted hosts" if doubts else "add the file to its host's folder"
+    others = [
+        replace(each, remedy=remedy) if isinstance(each, BootDoubt) else each for each in result.unverified
+    ]
+    return replace(result, unverified=(*dict.fromkeys(doubts), *others))
+
+
+def _not_booted(result: CheckResult, cause: str) -> CheckResult:
+    reason, remedy = f"the hosts could not be booted: {cause}", "remove that cause, or omit --boot"
+    return _with_doubts(result, [Unverified(file="", reason=reason, remedy=remedy)])

@@ -1,0 +1,97 @@
+"""Find the software that the files of a host need, and the errors that show that some of it is missing."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Software:
+    """A ``program``, and the patterns for the paths and the text of the files that need it.
+
+    ``package`` is empty if a default image never has the program. ``units`` are the links that enable it.
+    """
+
+    program: str
+    paths: str
+    text: str = r"\S"
+    package: str = ""
+    units: tuple[str, ...] = ()
+
+
+_SCRIPTS = r"/etc/(?:network/(?!ifupdown2/).+|rc\.local|systemd/system/.+|udev/.+)|/(?:usr/local|opt|root)/.+"
+_TOOLS = {"brctl": "bridge-utils", "ethtool": "ethtool", "ifconfig": "net-tools", "ipset": "ipset", "tc": ""}
+_SOFTWARE = (
+    Software(program="corosync", paths=r"/etc/corosync/corosync\.conf"),
+    Software(program="ifup", paths="/etc/network/interfaces"),
+    Software(program="netfilter-persistent", paths=r"/etc/iptables/rules\.v[46]"),
+    # Debian's own file has no rules, and loading it would flush those of iptables.
+    Software(
+        program="nft",
+        paths=r"/etc/nftables\.conf",
+        text=r"\b(?:accept|drop|reject|include|[sd]nat|masquerade|notrack|set)\b",
+        units=("sysinit.target.wants/nftables.service",),
+    ),
+    Software(
+        program="networkctl",
+        paths=r"/etc/systemd/network/[^/]+\.(?:network|netdev)",
+        units=(
+            "multi-user.target.wants/systemd-networkd.service",
+            "network-online.target.wants/systemd-networkd-wait-online.service",
+        ),
+    ),
+    Software(program="ufw", paths=r"/etc/ufw/[^/]+\.(?:conf|rules)", package="ufw"),
+    Software(program="pve-firewall", paths=r".*cluster\.fw", text=r"enable:\s*[1-9]"),
+    Software(program="firewalld", paths="/etc/firewalld/.+"),
+    Software(program="shorewall", paths="/etc/shorewall6?/.+"),
+    Software(program="NetworkManager", paths="/etc/NetworkManager/system-connections/.+|.*/ifcfg-.+"),
+    Software(program="netplan", paths=r"/etc/netplan/.+\.yaml"),
+    Software(program="ovs-vsctl", paths="/etc/network/interfaces.*", text=r"\bovs[_-]type\b"),
+    Software(program="vtysh", paths=r"/etc/frr/frr\.conf"),
+    Software(program="cron", paths="/etc/cron.+|/var/spool/cron/.+", text="@reboot"),
+    *(
+        Software(program=program, paths=_SCRIPTS, text=rf"\b{program} ", package=package)
+        for program, package in _TOOLS.items()
+    ),
+)
+_COMMENT = re.compile(r"(?:^|\s)#.*", re.MULTILINE)
+_KNOWN_FOLDERS = re.compile(
+    r"/etc/(?:(?:network|iptables|nftables(?:\.d)?|ufw|sysctl\.d|systemd|udev)/.+"
+    r"|rc\.local|(?:sysctl|nftables)\.conf)|/(?:usr/local|opt|root)/.+"
+)
+_SCHEDULED = re.compile(r".*\.timer(?:\.d/.+)?|/etc/cron.+|/var/spool/cron/.+")
+_MISSING = re.compile(
+    r"[\w/]: (?:command )?not found|required file not found|bad interpreter: No such"
+    r"|Failed to (?:locate executable|execute) \S+ No such file|returned 127\b"
+    r"|missing kernel module|not supported|Unknown device type|Read-only file system"
+    r"|Operation not permitted|/proc/sys/net/(?:core|bridge|netfilter)/|/sys/module/"
+)
+
+
+def without_comments(text: str) -> str:
+    """Remove the comments from a script or a configuration file."""
+    return _COMMENT.sub("", text)
+
+
+def needed_software(path: str, text: str) -> Iterator[Software]:
+    """Yield the software without which a file of a host does not have its effect."""
+    for software in _SOFTWARE:
+        if re.fullmatch(software.paths, path) and re.search(software.text, without_comments(text)):
+            yield software
+
+
+def is_in_known_folder(path: str) -> bool:
+    """Return whether a host would ignore a file that a booted node has ignored."""
+    return _KNOWN_FOLDERS.fullmatch(path) is not None
+
+
+def is_scheduled(path: str) -> bool:
+    """Return whether a file can start a job at any time after a boot."""
+    return _SCHEDULED.fullmatch(path) is not None
+
+
+def shows_missing_software(message: str) -> bool:
+    """Return whether an error results from a program, a kernel feature or a privilege that a lab lacks."""
+    return _MISSING.search(message) is not None
