@@ -62,7 +62,7 @@ def test_terminal_page_markdown_and_scripts_have_the_same_commands(rehearsal):
     pasted = ["\n".join(runbook.preamble.shorten(block)) for block in (*blocks, runbook.preamble_block)]
 
     assert page_commands(format_page(rehearsal)) == markdown_commands(rehearsal) == pasted
-    remaining_text = "\n".join(rehearsal.lines(width=60))
+    remaining_text = "\n".join(rehearsal.lines(show_all=True, width=60))
     for commands in pasted:
         _, found, remaining_text = remaining_text.partition(f"\n{commands}\n")
         assert found, commands
@@ -83,7 +83,7 @@ def test_truncated_markdown_has_no_partial_runbook(rehearsal, monkeypatch):
 
 
 def test_printed_waits_end_before_the_switch_reverts_the_change(rehearsal):
-    text = "\n".join(rehearsal.lines())
+    text = "\n".join(rehearsal.lines(show_all=True))
     minutes, until_confirmation = re.search(r"(?s)commit confirmed (\d+)(.*?)commit and-quit", text).groups()
     waits_s = [
         int(time) for time in re.findall(r"(?:Wait|sleep|await_query|await '.*') (\d+)", until_confirmation)

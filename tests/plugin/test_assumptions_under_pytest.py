@@ -35,8 +35,8 @@ def test_assumptions_appear_in_summary_junit_and_html(pytester, options):
         *MODEL, "--junitxml=report.xml", "--harness-html=report.html", *options
     )
     result.assert_outcomes(passed=6)
-    assert "3 of 6 results depend on assumptions:" in result.outlines
-    assert result.stdout.str().count(LINE) == 1
+    result.stdout.fnmatch_lines(["3 of 6 results *"])
+    assert LINE not in result.stdout.str()
     properties = ET.parse(pytester.path / "report.xml").iter("property")
     assert [item.get("value") for item in properties if item.get("name") == "assumption"] == [LINE] * 3
     assert "access lists are not modelled" in (pytester.path / "report.html").read_text(encoding="utf-8")

@@ -46,15 +46,14 @@ def test_passing_session_prints_at_most_ten_lines_and_counts_the_rest(summary, o
     assert f"{FILES} retries in total" in lines
     omitted = FILES - count(RETRY_NOTE, lines)
     assert f"{omitted} notes are not shown; use --harness-notes to list all notes" in lines
-    assert f"{FILES} of {FILES} results depend on assumptions:" in lines
-    assert f"    and {FILES - count('is not modelled', lines)} more" in lines
+    assert count(f"{FILES} of {FILES} results", lines) == count("assumption", lines) == 1
     assert count("--harness-assumptions", lines) == 1
 
 
 @pytest.mark.slow
-def test_short_summary_is_complete(summary):
+def test_short_summary_has_every_note(summary):
     lines = summary(files=2)
-    assert (count(RETRY_NOTE, lines), count("is not modelled", lines), count("not shown", lines)) == (2, 2, 0)
+    assert (count(RETRY_NOTE, lines), count("is not modelled", lines), count("not shown", lines)) == (2, 0, 0)
 
 
 @pytest.mark.slow
@@ -66,7 +65,9 @@ def test_options_list_every_note_and_assumption(summary):
 @pytest.mark.slow
 def test_failing_session_omits_the_notes_of_passed_tests(pytester, summary):
     pytester.makepyfile(test_other="def test_fails(): assert False")
-    assert count(RETRY_NOTE, summary(failed=1)) == 0
+    lines = summary(failed=1)
+    assert count(RETRY_NOTE, lines) == 0
+    assert count("is not modelled", lines) > 0
 
 
 @pytest.mark.slow
@@ -75,5 +76,4 @@ def test_wrapped_lines_count_towards_the_limit(summary, monkeypatch):
     lines = summary(files=2)
     assert len(lines) <= 10
     assert "2 retries in total" in lines
-    assert "2 of 2 results depend on 2 assumptions" in lines
-    assert count("2 notes are not shown", lines) == 1
+    assert count("not shown", lines) == 1

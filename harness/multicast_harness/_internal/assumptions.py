@@ -7,10 +7,12 @@ them next to the verdict. A result that rests on an assumption is only as reliab
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, StrEnum, auto
 from typing import Any, Self
+
+from .text import split_at_nodes
 
 MAX_SHOWN = 6
 """The maximum number of assumptions that a summary prints.
@@ -331,6 +333,7 @@ def _with_derived_code(stored: Assumption) -> Assumption:
     return stored
 
 
+_OWN_ADDRESS = re.compile(r"[\da-f.:]{3,45}/\d+ of ")
 _PER_DEVICE = frozenset(
     {
         AssumptionCode.CABLE_IGNORED,
@@ -360,8 +363,10 @@ _DECISIVE = frozenset(
 """The codes that put the whole simulated network, its corosync or its multicast settings in doubt."""
 
 
-def ranked_groups(assumptions: Iterable[Assumption], limit: int = MAX_SHOWN) -> list[list[Assumption]]:
-    """Group the assumptions that have the same kind and reason, with the most significant kinds first.
+def ranked_groups(
+    assumptions: Iterable[Assumption], limit: int = MAX_SHOWN, nodes: Collection[str] = ()
+) -> list[list[Assumption]]:
+    """Group the assumptions whose reasons differ at most in the ``nodes``, with the most significant first.
 
     If there are more than ``limit`` groups, assumptions that differ only in their device are merged too, and
     the decisive groups move up to follow the observed faults.
@@ -373,25 +378,34 @@ def ranked_groups(assumptions: Iterable[Assumption], limit: int = MAX_SHOWN) -> 
         fault = AssumptionKind.OBSERVED_FAULT
         ordered.sort(key=lambda assumption: (assumption.kind is not fault, assumption.code not in _DECISIVE))
         ordered.sort(key=lambda assumption: assumption.code is AssumptionCode.TRUNCATED)  # it names nothing
-    groups: dict[tuple[AssumptionKind, str], list[Assumption]] = {}
+    groups: dict[tuple[AssumptionKind, object], list[Assumption]] = {}
     for assumption in ordered:
-        subject = assumption.code if is_long and assumption.code in _PER_DEVICE else assumption.reason
+        reason = _OWN_ADDRESS.sub("", assumption.reason) if nodes else assumption.reason
+        is_per_device = is_long and assumption.code in _PER_DEVICE
+        subject = assumption.code if is_per_device else split_at_nodes(reason, nodes)[0]
         groups.setdefault((assumption.kind, subject), []).append(assumption)
     return list(groups.values())
 
 
-def summarize(assumptions: Iterable[Assumption], *, limit: int | None = MAX_SHOWN) -> Iterator[str]:
-    """Yield one line for each of the ``ranked_groups``.
-
-    If there are more than ``limit`` lines, the last line counts the omitted assumptions. With ``limit=None``,
-    every assumption gets its own line, ordered by kind.
-    """
+def summarize(
+    assumptions: Iterable[Assumption], *, limit: int | None = MAX_SHOWN, nodes: Collection[str] = ()
+) -> Iterator[str]:
+    """Yield one line for each of the ``ranked_groups``, or with ``limit=None`` for each assumption."""
     if limit is None:
         order = list(AssumptionKind)
         yield from map(str, sorted(dict.fromkeys(assumptions), key=lambda entry: order.index(entry.kind)))
-        return
-    groups = ranked_groups(assumptions, limit)
-    for first, *similar in groups[:limit]:
-        yield f"{first} (and {len(similar)} similar)" if similar else str(first)
+    else:
+        yield from summarize_groups(ranked_groups(assumptions, limit, nodes), limit)
+
+
+def merge_group(group: Sequence[Assumption]) -> Assumption:
+    """Return the first assumption of a group for display, with the number of the others."""
+    first, *similar = group
+    return replace(first, reason=f"{first.reason} (and {len(similar)} similar)") if similar else first
+
+
+def summarize_groups(groups: Sequence[Sequence[Assumption]], limit: int, hint: str = "") -> Iterator[str]:
+    """Yield a line for each of the first groups, and then the number of omitted assumptions with a hint."""
+    yield from (str(merge_group(group)) for group in groups[:limit])
     if omitted := sum(map(len, groups[limit:])):
-        yield f"and {omitted} more"
+        yield f"and {omitted} more{hint}"

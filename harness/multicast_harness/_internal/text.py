@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+import re
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 _NUMBERS = {3: "three", 4: "four", 5: "five", 6: "six", 7: "seven", 8: "eight", 9: "nine"}
 
@@ -21,6 +22,12 @@ def abbreviate(items: Sequence[object], limit: int) -> str:
     """Join at most ``limit`` items with commas, and count the remaining items: ``a, b and 3 more``."""
     shown = ", ".join(map(str, items[:limit]))
     return f"{shown} and {len(items) - limit} more" if len(items) > limit else shown
+
+
+def split_at_nodes(text: str, nodes: Collection[str]) -> tuple[tuple[str, ...], list[str]]:
+    """Return the parts around the node names in a text, and these names. Equal parts mark similar texts."""
+    parts = re.split(rf"(?<!\S)({'|'.join(map(re.escape, nodes))})(?![^\s,;])", text) if nodes else [text]
+    return tuple(parts[::2]), parts[1::2]
 
 
 def all_nodes(total: int) -> str:

@@ -9,7 +9,7 @@ from ..diagnosis.cause_types import Cause, FaultSite
 from ..diagnosis.topics.simulation import ModelFinding
 from ..search.fix.model import CandidateChange
 from ..site.changes import HostCommands, SiteChange
-from ..text import all_nodes, join_names
+from ..text import all_nodes, join_names, split_at_nodes
 from .presentation.content import CaseFix
 
 
@@ -66,17 +66,10 @@ def describe_nodes(names: Collection[str], cluster: Collection[str]) -> str:
 
 def group_by_nodes(clauses: Iterable[str], cluster: Collection[str]) -> list[str]:
     """Merge the clauses that differ only in the name of one node, and abbreviate a list of all nodes."""
-    groups: dict[tuple[str, str], dict[str, None]] = {}
+    groups: dict[tuple[str, ...], dict[str, None]] = {}
     for clause in clauses:
-        words = clause.split(" ")
-        named = [word.rstrip(",") for word in words if word.rstrip(",") in cluster]
+        parts, named = split_at_nodes(clause, cluster)
         if len(named) != 1:
-            all_names = join_names(sorted(cluster))
-            short = clause.replace(all_names, describe_nodes(cluster, cluster)) if all_names else clause
-            groups.setdefault((short, ""), {})
-            continue
-        (node,) = named
-        position = [word.rstrip(",") for word in words].index(node)
-        before = "".join(f"{word} " for word in words[:position])
-        groups.setdefault((before, clause.removeprefix(before + node)), {})[node] = None
-    return [before + describe_nodes(nodes, cluster) + after for (before, after), nodes in groups.items()]
+            parts = (clause.replace(join_names(sorted(cluster)), describe_nodes(cluster, cluster)),)
+        groups.setdefault(parts, {}).update(dict.fromkeys(named))
+    return [describe_nodes(nodes, cluster).join(parts) for parts, nodes in groups.items()]

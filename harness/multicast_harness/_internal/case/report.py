@@ -72,6 +72,7 @@ def build_report(
     return CaseReport(
         title=f"Diagnosis of the cluster of {len(hosts)} nodes" if len(hosts) > 1 else "Diagnosis",
         exit_code=reading.exit_code,
+        nodes=frozenset(member.host for member in reading.material.inputs.members if member.host),
         summary=summarize(reading, timeline, observed, fix, coinciding),
         reproduction=reproduction,
         traffic=reading.assessment.traffic.describe(),

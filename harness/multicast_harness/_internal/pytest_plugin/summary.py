@@ -23,9 +23,9 @@ def print_summary(
 ) -> None:
     """Print the session's messages, and the notes, retries and assumptions of its tests.
 
-    After a passing session, entries are replaced by counts until the summary fits in ``MAX_LINES``. After a
-    failure, only the notes of the failed tests are printed. Warnings and the reasons for skips are always
-    printed in full.
+    After a passing session, one line counts the results with assumptions, and notes are omitted until the
+    summary fits in ``MAX_LINES``. After a failure, only the notes of the failed tests are printed. Warnings
+    and the reasons for skips are always printed in full.
     """
     config = reporter.config
     reports = [report for reports in reporter.stats.values() for report in reports]
@@ -41,28 +41,27 @@ def print_summary(
     available = MAX_LINES - 1 if config.getoption("--harness-html") else MAX_LINES  # for the report's path
 
     sections: dict[str, list[str]] = {}
+    width = terminal_width() if passed else None  # the notes of a failed run can contain commands
     for limit in range(MAX_LINES, -1, -1):
         shown = limit if passed else len(first_notes)
-        sections["scenarios"] = _note_lines(notes, retries, len(notes) if all_notes else shown)
-        sections["assumptions"] = _assumption_lines(assumptions, limit, show_all=all_assumptions)
-        if passed:  # the notes of a failed run can contain commands
-            sections = {name: list(wrap_lines(lines, terminal_width())) for name, lines in sections.items()}
-        # A section that the user has requested in full does not count towards the limit.
-        height = 0 if all_notes else _height(sections["scenarios"])
-        height += 0 if all_assumptions else _height(sections["assumptions"])
-        if height <= available or not passed:
+        lines = _note_lines(notes, retries, len(notes) if all_notes else shown)
+        sections["scenarios"] = list(wrap_lines(lines, width))
+        # The heading and the count of the assumptions take two lines.
+        if len("\n".join(sections["scenarios"]).splitlines()) + 2 <= available:
             break
+    if all_assumptions or not passed:
+        sections["assumptions"] = list(
+            wrap_lines(_assumption_lines(assumptions, show_all=all_assumptions), width)
+        )
+    elif affected := sum(map(bool, assumptions.values())):
+        results = f"{affected} of {len(assumptions)} results {'depends' if affected == 1 else 'depend'}"
+        reporter.write_line(f"{results} on assumptions; use --harness-assumptions to list them")
     sections["scenario warnings"] = list(wrap_lines([*warnings, *_warning_lines(reports)], terminal_width()))
     sections["not tested"] = _skip_lines(reports)
     for heading, lines in sections.items():
         if lines:
             reporter.section(heading)
             reporter.line("\n".join(lines))
-
-
-def _height(lines: list[str]) -> int:
-    """Return the number of lines that a section occupies, including its heading."""
-    return 1 + len("\n".join(lines).splitlines()) if lines else 0
 
 
 def _remarks(reports: list[Any]) -> list[str]:
@@ -108,13 +107,13 @@ def _note_lines(notes: list[str], retries: int, limit: int) -> list[str]:
     return lines
 
 
-def _assumption_lines(by_test: dict[str, Any], limit: int, *, show_all: bool) -> list[str]:
+def _assumption_lines(by_test: dict[str, Any], *, show_all: bool) -> list[str]:
     if not any(by_test.values()):
         return []
     from ..reporting.text.assumptions import from_data, overview  # noqa: PLC0415  needed only after scenarios ran
 
     results = {name: from_data(by_test[name]) for name in sorted(by_test)}
-    lines = list(overview(results, show_all=show_all, limit=limit))
+    lines = list(overview(results, show_all=show_all))
     if not show_all:
         lines.append("use --harness-assumptions to list all, or --harness-strict to fail these tests")
     return lines

@@ -16,7 +16,7 @@ from multicast_harness._internal.rollouts.procedures.instructions.model import I
 from multicast_harness._internal.rollouts.procedures.instructions.shell import MISSING_FUNCTIONS
 from multicast_harness._internal.rollouts.rehearsal import runbook
 from multicast_harness._internal.rollouts.rehearsal.page import RunbookTimeline, format_page
-from multicast_harness._internal.rollouts.rehearsal.runbook_text import COMMANDS_NOT_RUN
+from multicast_harness._internal.rollouts.rehearsal.runbook_text import COMMANDS_NOT_RUN, PastedLine
 
 pytestmark = pytest.mark.slow
 
@@ -39,16 +39,36 @@ def example(tmp_path, monkeypatch):
 
 
 def test_report_opens_with_the_verdict_and_lists_the_steps_before_any_command(offered):
-    lines = list(offered.lines())
+    lines = list(offered.lines(show_all=True))
 
     assert lines[0] == lines[-1] == offered.verdict
     first_command = lines.index(COMMANDS_NOT_RUN)
     for step in offered.procedure.steps:
-        assert f"  {step.number}. {step.text}" in lines[:first_command]
+        assert f"  {step.number}. {step.title}" in lines[:first_command]
+
+
+@pytest.mark.parametrize(("is_saved", "limit"), [(False, 60), (True, 30)])
+def test_short_report_has_the_steps_the_harm_and_the_doubts_but_no_command(offered, is_saved, limit):
+    lines = list(offered.lines(is_saved=is_saved))
+    text = "\n".join(lines)
+
+    assert len(lines) <= limit
+    assert all(step.title in text for step in offered.procedure.steps)
+    assert text.count(offered.runbook.steps[-1].result.harm) == 1
+    assert offered.open_doubts[0].reason in text
+    assert not any(isinstance(line, PastedLine) for line in lines)
+
+
+def test_titles_name_the_change_and_json_keeps_the_step_syntax(offered):
+    titles = {step["step"]: step["title"] for step in offered.as_data()["procedure"]["steps"]}
+
+    assert {"30", "20", "GigabitEthernet1/0/1"} <= set(titles["apply elm for hv1"].split())
+    assert "eno2.30" in titles["apply hv1 network"]
+    assert len(set(titles.values())) == len(titles)
 
 
 def test_text_and_page_have_the_steps_before_the_shell_functions(offered):
-    for output in ("\n".join(offered.lines()), format_page(offered)):
+    for output in ("\n".join(offered.lines(show_all=True)), format_page(offered)):
         assert output.rindex(MISSING_FUNCTIONS) < output.index("await() {")
 
 
@@ -83,7 +103,7 @@ def test_chart_shows_a_repaired_need_as_broken_until_the_nodes_have_quorum(offer
 
 
 def test_text_and_page_state_that_the_commands_were_not_run(offered):
-    assert COMMANDS_NOT_RUN in offered.lines()
+    assert COMMANDS_NOT_RUN in offered.lines(show_all=True)
     assert format_page(offered).count(COMMANDS_NOT_RUN) == 1
 
 
@@ -98,7 +118,7 @@ def test_only_the_safe_procedure_has_commands(offered):
 
 
 def test_commands_are_neither_wrapped_nor_indented_on_a_narrow_terminal(offered):
-    text = "\n".join(offered.lines(width=30))
+    text = "\n".join(offered.lines(show_all=True, width=30))
 
     preamble = offered.procedure.preamble
     assert text.count("\n".join(("", *preamble.lines, ""))) == 1
@@ -108,7 +128,7 @@ def test_commands_are_neither_wrapped_nor_indented_on_a_narrow_terminal(offered)
 
 
 def test_text_and_page_define_each_function_once(offered):
-    for output in ("\n".join(offered.lines()), format_page(offered)):
+    for output in ("\n".join(offered.lines(show_all=True)), format_page(offered)):
         assert output.count("guard_file() {") == output.count("await() {") == 1
         assert output.count("sha256sum") == 1
 
@@ -149,7 +169,7 @@ def test_faulty_end_state_has_no_commands_and_no_folder(example):
     result = rehearse("running", "faulty", lab=False)
 
     assert result.safe_runbook is None
-    assert "configure terminal" not in "\n".join(result.lines()) + format_page(result)
+    assert "configure terminal" not in "\n".join(result.lines(show_all=True)) + format_page(result)
     with pytest.raises(HarnessError):
         result.write_steps("steps")
     assert not Path("steps").exists()

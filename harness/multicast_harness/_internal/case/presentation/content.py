@@ -374,6 +374,7 @@ class CaseReport:
     checked: tuple[str, ...] = ()
     not_checked: tuple[str, ...] = ()
     sources: tuple[CaseSource, ...] = ()
+    nodes: frozenset[str] = frozenset()
     plan: Plan | None = None
     replica: ReplicaReport | None = None
     """None unless the input has the state of whole hosts and a current fault that the model did not fix."""

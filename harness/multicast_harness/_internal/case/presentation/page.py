@@ -10,7 +10,7 @@ from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.diagram.model import BoxKind, Diagram, Highlight, HighlightKind
 from multicast_harness._internal.reporting.diagram.svg import STYLE
-from multicast_harness._internal.reporting.html.assumptions import for_customer, merge_repeated
+from multicast_harness._internal.reporting.html.assumptions import for_customer
 from multicast_harness._internal.reporting.html.chart import Axis, Mark, Section, Track, membership_section
 from multicast_harness._internal.reporting.html.local_paths import make_path_shortener
 from multicast_harness._internal.reporting.html.picture import (
@@ -54,7 +54,7 @@ def case_page(report: CaseReport) -> str:
         axis=axis,
         sections=() if axis is None else _sections(report, axis),
         focus=None if axis is None else _last_incident(report, axis),
-        assumptions=merge_repeated(for_customer(report.assumptions, shorten)),
+        assumptions=for_customer(report.assumptions, shorten),
         sentence=lambda text: with_code(as_sentence(shorten(without_internal_notes(text)), names)),
         shorten=shorten,
         max_rows=_MAX_ROWS,

@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import groupby
 
 from multicast_harness._internal.analysis.verdicts.phrases import listed
-from multicast_harness._internal.assumptions import MAX_SHOWN, summarize
+from multicast_harness._internal.assumptions import AssumptionKind, summarize
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.reporting.text.colour import Painter
 from multicast_harness._internal.terminal import MAX_PROSE_WIDTH, wrap
@@ -34,6 +34,7 @@ _MAX_STEPS = 4
 _MAX_CHANGED_LINES = 12
 _MAX_UNEXPLAINED = 12
 _STATED_AS_TRAFFIC = "needs-no-multicast"
+_ROUTINE = frozenset({AssumptionKind.STAND_IN, AssumptionKind.GUESS, AssumptionKind.VENDOR_DEFAULT})
 _USE_ALL = "use --all to list them"
 
 
@@ -50,8 +51,15 @@ def case_lines(report: CaseReport, painter: Painter, *, wants_all: bool) -> Iter
     sections = (_fix, *findings) if is_settled else (*findings, _fix)
     for section in (*sections, _scope, _assumptions):
         if lines := list(section(report, wants_all)):
-            yield ""
-            yield from lines
+            is_footnote = section is _assumptions and len(lines) == 1
+            yield from lines if is_footnote else ("", *lines)
+
+
+def _is_brief(report: CaseReport, wants_all: bool) -> bool:
+    """Return whether to omit the supporting details, because the fault is reproduced and its fix verified."""
+    is_fixed = report.fix is not None and report.fix.is_verified and not report.fix.remaining
+    is_settled = report.exit_code is ExitCode.FAILED and report.distinguish is None
+    return is_fixed and is_settled and report.model_status == "reproduced" and not wants_all
 
 
 def _first(items: Sequence[object], limit: int, wants_all: bool) -> int:
@@ -73,17 +81,18 @@ def _causes(report: CaseReport, wants_all: bool) -> Iterator[str]:
     independent = [cause for cause in report.causes if not cause.is_effect]
     best = [cause for cause in independent if cause.certainty == "probable"] or independent
     detailed = report.causes if wants_all else best[:_MAX_DETAILED]
+    is_brief = _is_brief(report, wants_all)
     for number, cause in enumerate(detailed, start=1):
         place = f"; {cause.location}" if cause.location and len(cause.location) < MAX_PROSE_WIDTH // 2 else ""
         yield from wrap(f"{number}. ", f"{cause.title} ({cause.certainty}{place})")
         for label, entries in (("for", cause.supports), ("against", cause.against)):
-            count = _first(entries, _MAX_EVIDENCE, wants_all)
+            count = _first(entries, 1 if is_brief and label == "for" else _MAX_EVIDENCE, wants_all)
             for evidence in entries[:count]:
                 yield from _evidence(label, evidence, wants_all)
             if count < len(entries):
                 omitted = len(entries) - count
                 yield f"   {label:<8}{omitted} more finding{'s' * (omitted > 1)}; {_USE_ALL}"
-        if cause.check is not None and (wants_all or cause.check != report.distinguish):
+        if cause.check is not None and not is_brief and (wants_all or cause.check != report.distinguish):
             yield from _check("   confirm ", cause.check)
     others = [cause for cause in report.causes if cause not in detailed]
     yield from _titles("Effects:      ", [cause for cause in others if cause.is_effect], wants_all)
@@ -158,11 +167,13 @@ def _timeline(report: CaseReport, wants_all: bool) -> Iterator[str]:
         yield from wrap(f"  {event.time}  " if event.time else "  ", f"{hosts}{event.text}{planned}")
 
 
-def _model(report: CaseReport, _wants_all: bool) -> Iterator[str]:
+def _model(report: CaseReport, wants_all: bool) -> Iterator[str]:
     reproduction = report.reproduction
     if not report.model_status:
         return
     yield f"Model: {report.model_status}"
+    if _is_brief(report, wants_all) and not reproduction.replayed:
+        return
     yield from wrap("  ", reproduction.text)
     yield from wrap("  observed:   ", reproduction.observed)
     is_same = reproduction.predicted == reproduction.observed != ""
@@ -263,24 +274,27 @@ def _step(step: FixStep, text: str) -> Iterator[str]:
 
 
 def _scope(report: CaseReport, wants_all: bool) -> Iterator[str]:
-    yield from wrap("Traffic:      ", report.traffic)
+    if not _is_brief(report, wants_all):
+        yield from wrap("Traffic:      ", report.traffic)
     if wants_all or not report.causes:
         yield from wrap("Checked:      ", "; ".join(report.checked))
         yield from wrap("Not checked:  ", "; ".join(report.not_checked))
 
 
 def _assumptions(report: CaseReport, wants_all: bool) -> Iterator[str]:
-    if report.exit_code is ExitCode.UNVERIFIED and report.assumptions and not wants_all:
+    entries = report.assumptions
+    if wants_all:
+        lines = list(summarize(entries, limit=None))
+    elif report.exit_code is ExitCode.UNVERIFIED:
         # The verdict rests on these lines, so similar lines are not folded into one.
-        is_cut = len(report.assumptions) > _MAX_UNEXPLAINED
-        yield f"Assumptions ({len(report.assumptions)}; {_USE_ALL}):" if is_cut else "Assumptions:"
-        for entry in report.assumptions[:_MAX_UNEXPLAINED]:
-            yield from wrap("  - ", textwrap.shorten(str(entry), 3 * MAX_PROSE_WIDTH, placeholder="..."))
-        return
-    if report.assumptions:
-        is_cut = not wants_all and len(report.assumptions) > MAX_SHOWN
-        yield f"Assumptions ({len(report.assumptions)}; {_USE_ALL}):" if is_cut else "Assumptions:"
-    for line in summarize(report.assumptions, limit=None if wants_all else MAX_SHOWN):
+        lines = [str(entry) for entry in entries[:_MAX_UNEXPLAINED]]
+    else:
+        shown = [entry for entry in entries if entry.kind not in _ROUTINE or not _is_brief(report, wants_all)]
+        lines = list(summarize(shown, nodes=report.nodes))
+    if entries:
+        is_whole = wants_all or set(lines) == set(map(str, entries))
+        yield "Assumptions:" if is_whole else f"Assumptions: {len(entries)}; {_USE_ALL}"
+    for line in lines:
         yield from wrap(
             "  - ", line if wants_all else textwrap.shorten(line, 3 * MAX_PROSE_WIDTH, placeholder="...")
         )

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
-from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, AssumptionCode, ranked_groups
+from multicast_harness._internal.assumptions import (
+    MAX_SHOWN,
+    Assumption,
+    AssumptionCode,
+    ranked_groups,
+    summarize_groups,
+)
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
-
-_ADDRESS_WITH_PREFIX = r"[\da-f.:]{3,45}/\d+ of"
 
 
 def assumption_lines(
@@ -21,26 +24,13 @@ def assumption_lines(
     if not assumptions:
         return
     yield "Assumptions:"
-    groups = _merged_groups(assumptions, nodes)
+    groups = [sorted(group, key=_rank) for group in ranked_groups(assumptions, nodes=nodes)]
+    groups.sort(key=lambda group: _rank(group[0]))
     if show_all:
         for group in groups:
             yield from (f"  {assumption}" for assumption in group)
-        return
-    for first, *similar in groups[:MAX_SHOWN]:
-        yield f"  {first} (and {len(similar)} similar)" if similar else f"  {first}"
-    if omitted := sum(map(len, groups[MAX_SHOWN:])):
-        yield f"  and {omitted} more; use --all to list them"
-
-
-def _merged_groups(assumptions: Sequence[Assumption], nodes: Sequence[str]) -> list[list[Assumption]]:
-    names = "|".join((_ADDRESS_WITH_PREFIX, *map(re.escape, nodes)))
-    node_or_address = re.compile(rf"(?<![\w-])(?:{names})(?![\w-])")
-    merged: dict[Hashable, list[Assumption]] = {}
-    for group in ranked_groups(assumptions):
-        key = group[0].code, node_or_address.sub("", group[0].reason)
-        merged.setdefault(key, []).extend(group)
-    groups = [sorted(group, key=_rank) for group in merged.values()]
-    return sorted(groups, key=lambda group: _rank(group[0]))
+    else:
+        yield from (f"  {line}" for line in summarize_groups(groups, MAX_SHOWN, "; use --all to list them"))
 
 
 def _rank(assumption: Assumption) -> tuple[bool, bool]:

@@ -34,9 +34,9 @@ _HELP = """Rehearse a rollout in a replica of the site, and find an order in whi
 
 OLD and NEW are folders or archives with corosync.conf and the files of the nodes and switches. The command
 splits their difference into steps, searches for a safe order, and performs it with the installed corosync
-under load and with fencing armed. If the order is safe, it prints a runbook with the commands, the expected
-interruption, a check and the way back for each step. If a doubt other than --no-lab remains, only --all
-prints the commands. The command never contacts a real device.
+under load and with fencing armed. It prints the verdict and the steps. If the order is safe, there is a
+runbook with the commands, the expected interruption, a check and the way back for each step: --all prints it,
+and --html, --markdown and --write-steps save it. The command never contacts a real device.
 
 The model's prediction appears first, on standard error. If the lab is unavailable, fails or is interrupted,
 the report contains that prediction.
@@ -158,16 +158,20 @@ def command(
         notices.show_preliminary((*predicted.preliminary_lines(), *remarks))
         notices.note_missing_kernel(notices.REPLICA_LIMITS)
 
-    def report(result: Rehearsal) -> None:
+    def report(result: Rehearsal, *, is_complete: bool = True) -> None:
         """Print and write a result. An incomplete one also replaces the reports of an earlier run."""
         progress.clear()
         warn_of_unused_acceptances(result.unmatched, result.end_state.unmatched_losses)
-        _print(result, wants_json=wants_json, show_all=show_all)
+        if wants_json:
+            click.echo(json.dumps(result.as_data(), indent=2))
+        else:
+            is_saved = bool(html or markdown or (steps_folder and is_complete and result.safe_runbook))
+            click.echo("\n".join(result.lines(show_all=show_all, width=terminal_width(), is_saved=is_saved)))
         for file in reports:
             file.write(result)
 
     def on_incomplete(result: Rehearsal) -> None:
-        report(result)
+        report(result, is_complete=False)
         _report_incomplete(scenario, "scenario")
         _report_incomplete(steps_folder, "runbook")
 
@@ -224,10 +228,3 @@ def _write_steps(result: Rehearsal, folder: Path) -> None:
         common.report_unwritten(folder, "runbook", "no procedure is safe")
     else:
         result.write_steps(folder)
-
-
-def _print(result: Rehearsal, *, wants_json: bool, show_all: bool) -> None:
-    if wants_json:
-        click.echo(json.dumps(result.as_data(), indent=2))
-    else:
-        click.echo("\n".join(result.lines(show_all=show_all, width=terminal_width())))

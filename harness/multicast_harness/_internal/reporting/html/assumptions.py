@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from pathlib import PurePath
 
-from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, AssumptionCode, AssumptionKind
+from multicast_harness._internal.assumptions import (
+    MAX_SHOWN,
+    Assumption,
+    AssumptionCode,
+    AssumptionKind,
+    merge_group,
+    ranked_groups,
+)
 from multicast_harness._internal.engine.runner.folder import SOURCE
 from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.scenario.profiles.loader import load, names
@@ -66,17 +73,6 @@ def for_customer(
     return tuple(dict.fromkeys(shown))
 
 
-def merge_repeated(assumptions: Iterable[Assumption]) -> tuple[Assumption, ...]:
-    """Merge assumptions that have the same file and reason into one assumption with a count."""
-    groups: dict[tuple[str, str], list[Assumption]] = {}
-    for assumption in assumptions:
-        groups.setdefault((assumption.file, assumption.reason), []).append(assumption)
-    return tuple(
-        replace(first, file=f"{first.location} and {len(rest)} similar".lstrip(), line=0) if rest else first
-        for first, *rest in groups.values()
-    )
-
-
 def _platform_assumption(profile: str, topics: dict[str, str]) -> Assumption:
     platform = load(profile).title if profile in names() else profile
     *others, last = (topic + value for topic, value in topics.items())
@@ -88,17 +84,12 @@ def _platform_assumption(profile: str, topics: dict[str, str]) -> Assumption:
     )
 
 
-def split_by_importance(assumptions: Iterable[Assumption]) -> tuple[list[Assumption], list[Assumption]]:
-    """Split assumptions into a short list of the most significant assumptions and a list of the rest.
-
-    The assumptions in the short list have distinct reasons and are ordered by significance.
-    """
-    order = list(AssumptionKind)
-    first: dict[str, Assumption] = {}
+def split_by_importance(
+    assumptions: Iterable[Assumption], nodes: Collection[str] = ()
+) -> tuple[list[Assumption], list[Assumption]]:
+    """Return one entry for each of the first ``ranked_groups``, and the assumptions that these omit."""
+    groups = ranked_groups(assumptions, nodes=nodes)
     rest = []
-    for assumption in sorted(assumptions, key=lambda assumption: order.index(assumption.kind)):
-        if assumption.reason in first or len(first) == MAX_SHOWN:
-            rest.append(assumption)
-        else:
-            first[assumption.reason] = assumption
-    return list(first.values()), rest
+    for position, group in enumerate(groups):
+        rest += group[1:] if position < MAX_SHOWN else group
+    return [merge_group(group) for group in groups[:MAX_SHOWN]], rest

@@ -40,30 +40,23 @@ def block(
     return lines
 
 
-def overview(
-    results: Mapping[str, Sequence[Assumption]], *, show_all: bool = False, limit: int = MAX_SHOWN
-) -> Iterator[str]:
+def overview(results: Mapping[str, Sequence[Assumption]], *, show_all: bool = False) -> Iterator[str]:
     """Yield the lines of a summary of the assumptions behind several results.
 
-    ``results`` maps the name of each result to its assumptions. The summary quotes at most ``limit``
-    assumptions, and never more than ``MAX_SHOWN``. If ``show_all`` is true, every assumption of every result
-    is listed instead.
+    ``results`` maps the name of each result to its assumptions. The summary quotes at most ``MAX_SHOWN``
+    assumptions. If ``show_all`` is true, every assumption of every result is listed instead.
     """
     affected = {name: found for name, found in results.items() if found}
-    limit = min(limit, MAX_SHOWN)
     frequency = Counter(assumption for found in affected.values() for assumption in found)
-    if affected and limit == 0 and not show_all:
-        verb = "depends" if len(affected) == 1 else "depend"
-        yield f"{len(affected)} of {len(results)} results {verb} on {counted(list(frequency))}"
-    elif len(affected) == 1 or show_all:
+    if len(affected) == 1 or show_all:
         for name, found in affected.items():
             yield f"{name} depends on {counted(found)}:"
-            lines = summarize(found, limit=None if show_all else limit)
+            lines = summarize(found, limit=None if show_all else MAX_SHOWN)
             yield from (_INDENT + _one_line(line) for line in lines)
     elif affected:
         yield f"{len(affected)} of {len(results)} results depend on assumptions:"
         most_frequent_first = (assumption for assumption, _ in frequency.most_common())
-        yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first, limit=limit))
+        yield from (_INDENT + _one_line(line) for line in summarize(most_frequent_first))
 
 
 def accept_hint(assumptions: Iterable[Assumption]) -> list[str]:

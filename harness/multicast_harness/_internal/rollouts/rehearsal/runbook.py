@@ -17,6 +17,7 @@ from ..procedures.instructions.shell import Preamble
 from ..procedures.instructions.steps import step_instructions, with_recovery
 from ..procedures.instructions.switches import save_commands, with_time_to_confirm
 from ..procedures.ordering.steps import StepTransition
+from ..procedures.ordering.titles import step_title
 from .checks.results import failing_checks
 from .known_limits import absence_assumptions, step_limits
 from .observation import StepResult
@@ -41,6 +42,11 @@ class RunbookStep:
     def text(self) -> str:
         """The step in the syntax of a steps file."""
         return self.result.slot.transition.step.text
+
+    @cached_property
+    def title(self) -> str:
+        """The change that the step makes."""
+        return step_title(self.result.slot.transition)
 
     @cached_property
     def instructions(self) -> Instructions:
@@ -70,14 +76,10 @@ class RunbookStep:
     @property
     def way_back(self) -> list[str]:
         """The steps of the rehearsed rollback."""
-        return [transition.step.text for transition in self._rollback_transitions]
-
-    @property
-    def _rollback_transitions(self) -> tuple[StepTransition, ...]:
         if self.rollback is None:
-            return ()
+            return []
         # The procedure of a rollback begins with the steps of the rollout, up to this one.
-        return self.rollback.procedure.transitions[self.number :]
+        return [transition.step.text for transition in self.rollback.procedure.transitions[self.number :]]
 
     @cached_property
     def rollback_steps(self) -> list[RunbookStep]:
@@ -162,6 +164,7 @@ class RunbookStep:
         return {
             "number": self.number,
             "step": self.text,
+            "title": self.title,
             "is_final_restart": result.slot.is_final_restart,
             "at_s": result.slot.at_s,
             "wait_s": self.wait_s,

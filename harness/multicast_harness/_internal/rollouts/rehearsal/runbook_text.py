@@ -28,18 +28,20 @@ class PastedLine(str):
     """A line of the text that the operator pastes, as opposed to a heading or a note."""
 
 
-def overview_lines(runbook: Runbook) -> Iterator[str]:
-    """Yield the list of steps. A procedure without commands gets its timeline instead."""
-    if not runbook.has_commands:
-        yield from _timeline_lines(runbook)
-        return
-    yield f"{runbook.title}:"
+def overview_lines(runbook: Runbook, *, has_effects: bool) -> Iterator[str]:
+    """Yield the list of steps. Deadlines and harm are listed even without ``has_effects``."""
+    problem = "the new state is faulty" if runbook.trial.is_safe else "not safe"
+    yield runbook.title + (":" if runbook.has_commands else f" ({problem}, so the commands are omitted):")
     for step in runbook.steps:
-        yield f"  {step.number}. {step.text}"
+        yield f"  {step.number}. {step.title}"
+        for line in _effect_lines(step) if has_effects else _warning_lines(step):
+            yield f"       {line}"
+    if not runbook.has_commands:
+        return
     if not runbook.steps:
         yield "  OLD and NEW have the same settings."
     if runbook.save:
-        yield f"  Then save the configuration of {join_names(_devices(runbook.save))}."
+        yield f"  Then save the configuration of {join_names([block.devices[0] for block in runbook.save])}."
     if runbook.restarts and runbook.trial.is_rehearsed:
         yield (
             f"  As a final test, the rehearsal restarted corosync on {count(runbook.restarts, 'node')} in "
@@ -47,23 +49,18 @@ def overview_lines(runbook: Runbook) -> Iterator[str]:
         )
 
 
-def _timeline_lines(runbook: Runbook) -> Iterator[str]:
-    problem = "the new state is faulty" if runbook.trial.is_safe else "not safe"
-    yield f"{runbook.title} ({problem}, so the commands are omitted):"
-    steps = runbook.steps
-    for step in steps:
-        at_s = step.result.slot.at_s - steps[0].result.slot.at_s
-        yield f"  {step.number}. {step.text} (at {at_s} s)"
-        for line in _effect_lines(step):
-            yield f"       {line}"
-
-
 def _effect_lines(step: RunbookStep) -> Iterator[str]:
+    if step.title != step.text:
+        yield f"Step name: {step.text}"
     yield f"Interruption: {step.interruption}"
-    if step.deadline:
-        yield f"DEADLINE: {step.deadline}"
     for health, text in step.impaired:
         yield f"Then {health}: {text}"
+    yield from _warning_lines(step)
+
+
+def _warning_lines(step: RunbookStep) -> Iterator[str]:
+    if step.deadline:
+        yield f"DEADLINE: {step.deadline}"
     for remark in step.result.remarks:
         yield f"Note: {remark}"
     if step.result.harm:
@@ -102,7 +99,7 @@ def step_lines(
     step: RunbookStep, label: str, width: int | None = None, preamble: Preamble = _NO_PREAMBLE
 ) -> Iterator[str]:
     """Yield the effects, the commands and the checks of one step, without the functions in ``preamble``."""
-    yield f"== {label}: {step.text} =="
+    yield f"== {label}: {step.title} =="
     yield from wrap_lines(_effect_lines(step), width)
     yield from _block_lines(step.commands, "On", width, preamble)
     checks, commits = split_checks(step)
@@ -180,10 +177,3 @@ def expectation_lines(block: CommandBlock) -> Iterator[str]:
             yield f"The output {verb} contain:"
             for line in lines:
                 yield f"    {line}"
-
-
-def _devices(blocks: Sequence[CommandBlock]) -> list[str]:
-    names: dict[str, None] = {}
-    for block in blocks:
-        names.update(dict.fromkeys(block.devices))
-    return list(names)

@@ -28,6 +28,7 @@ from multicast_harness._internal.site.port_index import member_vlans, untagged_v
 from multicast_harness._internal.site.vlan_ranges import format_ranges
 from .block_headers import shared_headers
 
+VERBS = {"added": "Add", "removed": "Remove", "moved": "Move"}
 _GLOBAL_SETTINGS = ""
 """The subject of the lines that belong to neither a port nor a VLAN."""
 _KEEPS_TRAFFIC_FLOWING = re.compile(
@@ -214,12 +215,15 @@ def _is_due(line: ChangedLine, old: Switch, new: Switch, before: Configuration, 
     return all(new.source(name) is after for name in subjects)
 
 
+def quote_in_context(change: SettingChange) -> str:
+    """Return a changed line after the headings of its blocks, without secrets."""
+    headings = [quote(heading) for heading in change.setting.clause.context if heading]
+    return ": ".join([*headings, change.text])
+
+
 def _describe_line(change: SettingChange) -> str:
-    verb = {"added": "Add", "removed": "Remove", "moved": "Move"}[change.kind]
-    setting = change.setting
-    headings = [quote(heading) for heading in setting.clause.context if heading]
-    text = ": ".join([*headings, change.text])
-    return _with_text(f"{verb} the line at {setting.file}:{setting.line.number}", text)
+    place = f"{change.setting.file}:{change.setting.line.number}"
+    return _with_text(f"{VERBS[change.kind]} the line at {place}", quote_in_context(change))
 
 
 def _describe_management(old: Configuration, new: Configuration) -> Iterator[str]:
@@ -249,12 +253,12 @@ def _with_text(instruction: str, text: str) -> str:
     return f"{instruction}." if HIDDEN in text else f"{instruction} ({text})."
 
 
-def _describe_port(switch: Switch, old: Port, new: Port) -> str:
-    """Return a sentence that tells an operator how to change one port."""
+def port_changes(old: Port, new: Port) -> list[str]:
+    """Return a phrase for each change to the VLANs, the MTU and the LAG of a port."""
     parts = []
     added_vlans = member_vlans(new) - member_vlans(old)
     if added_vlans:
-        parts.append(f"add VLAN {format_ranges(added_vlans)}")
+        parts.append(f"allow VLAN {format_ranges(added_vlans)}")
     removed_vlans = member_vlans(old) - member_vlans(new)
     if removed_vlans:
         parts.append(f"remove VLAN {format_ranges(removed_vlans)}")
@@ -264,8 +268,14 @@ def _describe_port(switch: Switch, old: Port, new: Port) -> str:
     if old.mtu != new.mtu:
         parts.append(f"allow IP packets of {new.mtu} bytes")
     if old.lag != new.lag:
-        parts.append(f"make it a member of {new.lag}" if new.lag else f"remove it from {old.lag}")
-    # If the port still differs after the changes above, only the file can describe the remainder.
+        parts.append(f"join {new.lag}" if new.lag else f"leave {old.lag}")
+    return parts
+
+
+def _describe_port(switch: Switch, old: Port, new: Port) -> str:
+    """Return a sentence that tells an operator how to change one port."""
+    parts = port_changes(old, new)
+    # If the port still differs after these changes, only the file can describe the remainder.
     described = replace(
         old, mode=new.mode, vlan=new.vlan, native=new.native, allowed=new.allowed, mtu=new.mtu, lag=new.lag
     )

@@ -1,0 +1,40 @@
+"""The terminal report of a settled case fits on one screen, and keeps the reasons to doubt it."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from multicast_harness import diagnose_case
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.case.presentation.text import case_lines
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.reporting.text.colour import Painter
+
+pytestmark = pytest.mark.slow
+EXAMPLE = Path(__file__).parents[3] / "examples/querier"
+WRITTEN_FILE_LINES = 5
+
+
+@pytest.fixture(scope="module")
+def report():
+    return diagnose_case([EXAMPLE / "old", EXAMPLE / "omping.txt"], lab=False, within_s=3600).report
+
+
+def text_of(report, *, wants_all=False, **changes):
+    return "\n".join(case_lines(replace(report, **changes), Painter(on=False), wants_all=wants_all))
+
+
+def test_case_of_the_readme_has_at_most_forty_lines(report):
+    assert len(text_of(report, is_fix_requested=True).splitlines()) + WRITTEN_FILE_LINES <= 40
+
+
+def test_unread_input_is_listed_although_the_case_is_settled(report):
+    unread = AssumptionCode.FILE_NOT_READ.assumption(file="core.cfg", reason="it is too large")
+
+    assert str(unread) in text_of(report, assumptions=(*report.assumptions, unread))
+
+
+def test_assumptions_of_alike_nodes_share_a_line_unless_the_verdict_rests_on_them(report):
+    assert text_of(report, fix=None).count("etc/hostname") == 1
+    assert text_of(report, exit_code=ExitCode.UNVERIFIED).count("etc/hostname") == 4
+    assert text_of(report, wants_all=True).count("etc/hostname") == 4
