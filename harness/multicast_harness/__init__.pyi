@@ -44,7 +44,16 @@ from multicast_harness._internal.search.faults.result import SearchFailure, Sear
 from multicast_harness._internal.search.faults.space import Faults
 from multicast_harness._internal.search.fix.result import FixResult
 from multicast_harness._internal.site.changes import SiteChange
-from multicast_harness._internal.testing.fixture import Lab, LabFailure, Node, OutputLine, Program, open_lab
+from multicast_harness._internal.testing.fixture import (
+    Lab,
+    LabFailure,
+    MulticastFlow,
+    MulticastState,
+    Node,
+    OutputLine,
+    Program,
+    open_lab,
+)
 
 __version__: str
 __all__ = [
@@ -65,6 +74,8 @@ __all__ = [
     "LabError",
     "LabFailure",
     "LoadedVariant",
+    "MulticastFlow",
+    "MulticastState",
     "Nemesis",
     "NetnsBackend",
     "Node",

@@ -195,7 +195,7 @@ def test_a_failure_shows_the_output_the_tables_and_the_cause(tmp_path, monkeypat
     ):
         app, _ = (lab.nodes[name].start("./cluster") for name in ("n1", "n2"))
         app.wait_for("members: n1 n2", within=10)
-        assert "would not reach" not in lab.describe()
+        assert "multicast loss" not in lab.describe()
         lab.do(stop_querier="sw1")
         assert app.wait_for("members: n1$", within=300).at > 250
         lab.sleep(15)
@@ -203,7 +203,7 @@ def test_a_failure_shows_the_output_the_tables_and_the_cause(tmp_path, monkeypat
     (note,) = caught.value.__notes__
     assert "members: n1 n2\n" in note
     assert "is no longer a member port for 239.1.2.3" in note
-    assert "stop" in note.partition("would not reach n1")[2]
+    assert "stop" in note.partition("multicast loss from n2 to n1")[2]
 
 
 def test_the_watchdog_names_a_program_that_stalls_virtual_time(opened):

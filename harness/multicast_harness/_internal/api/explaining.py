@@ -6,8 +6,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ..analysis.explanation import Explanation, trace
+from ..analysis.explanation.programs.losses import explain_flow
 from ..analysis.observations.history import History
-from ..analysis.observations.model import Record, Started
+from ..analysis.observations.model import Record
+from ..analysis.observations.multicast import Channel
 from ..analysis.observations.record import read
 from ..engine.runner import backends, plan_file
 from ..engine.runner.dispatch import observe
@@ -21,6 +23,7 @@ from ..scenario.loader import LoadedVariant
 from ..scenario.source import closest
 from ..scenario.source.duration import parse
 from ..scenario.source.duration import text as seconds
+from ..text import abbreviate
 from .inspecting import inspector_for
 from .scenarios import Source, check_backend, plan_of
 
@@ -82,15 +85,51 @@ def explain_run(  # noqa: PLR0913  one parameter for each option of the command
         raise ArgumentError(
             "receiver", f"the sender and the receiver are both {sender}; specify two different hosts"
         )
-    selected = _stream(
-        plan, sender, group and str(group), stream, Cast.UNICAST if unicast else Cast.MULTICAST
-    )
+    group, cast = group and str(group), Cast.UNICAST if unicast else Cast.MULTICAST
     at_s = _parse_time(plan, at)
     if recorded is None:
+        _stream(plan, sender, group, stream, cast)
         recorded = observe(plan, backend, inspector_for(plan))
-    records = read(recorded) if isinstance(recorded, Path) else recorded
-    ran_on = next((record.backend for record in records if isinstance(record, Started)), "")
-    return trace.explain(History(records, plan), selected, sender, receiver, at_s), ran_on
+    history = History(read(recorded) if isinstance(recorded, Path) else recorded, plan)
+    ran_on = history.started.backend if history.started else ""
+    if not unicast and (channel := _channel(history, sender, group, stream)):
+        return _explain_program(history, channel, sender, receiver, at_s), ran_on
+    return trace.explain(history, _stream(plan, sender, group, stream, cast), sender, receiver, at_s), ran_on
+
+
+def _channel(history: History, sender: str, group: str | None, name: str | None) -> Channel | None:
+    """Return the destination of a program that the arguments select, or None if they refer to a stream."""
+    plan = history.plan
+    log = history.multicast.get(plan.host(sender).owner)
+    streams = [
+        stream for stream in (*plan.streams, *all_reply_streams(plan)) if stream.cast is Cast.MULTICAST
+    ]
+    for stream in streams:
+        is_selected = group in {None, str(stream.group)} and name in {None, stream.name}
+        if is_selected and sender in stream.senders and history.flow(stream.number, sender).sent:
+            return None
+    if log is None:
+        return None
+    channels = [each for each in log.sent if group in {None, each.group} and name in {None, str(each)}]
+    if len(channels) == 1 or (streams and not channels):
+        return next(iter(channels), None)
+    if not log.sent:
+        raise ArgumentError("sender", f"no multicast left {sender} during the run")
+    known = abbreviate([f'"{each}"' for each in log.sent], _LISTED)
+    raise ArgumentError("stream", f"select one of the flows of {sender} with stream= ({known})")
+
+
+def _explain_program(
+    history: History, channel: Channel, sender: str, receiver: str, at_s: float
+) -> Explanation:
+    sender, receiver = (history.plan.host(name).owner for name in (sender, receiver))
+    if receiver not in history.multicast:
+        raise ArgumentError(
+            "receiver", f"{receiver} ran no program, so the lab did not observe its multicast"
+        )
+    if (found := explain_flow(history, channel, sender, receiver, at_s)) is None:
+        raise ArgumentError("at", f"{sender} had sent nothing to {channel} by {seconds(at_s)}")
+    return found
 
 
 def _check_host(plan: Plan, name: str, parameter: str) -> None:

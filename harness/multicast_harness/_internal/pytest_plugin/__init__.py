@@ -44,6 +44,16 @@ MARKERS = (
     "fix: a scenario variant that fixes a fault",
     "control: a scenario variant that serves as a baseline for comparison",
 )
+_FIXTURE_OPTIONS = (
+    "--harness-backend",
+    "--harness-seed",
+    "--harness-pcap",
+    "--harness-strict",
+    "--harness-html",
+    "--harness-folder",
+    "--harness-allow-host-control",
+)
+"""The options that apply to the lab of a fixture, but not to ``open_lab``."""
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
 _OTHER_YAML_KEY: pytest.StashKey[set[Path]] = pytest.StashKey()
@@ -185,6 +195,11 @@ def pytest_configure(config: pytest.Config) -> None:
         from .real_switch import RealSwitchPlugin  # noqa: PLC0415  needed only with this option
 
         config.pluginmanager.register(RealSwitchPlugin(config), "harness-real-switch")
+    values = {option: config.getoption(option) for option in _FIXTURE_OPTIONS}
+    if given := tuple(option for option, value in values.items() if value or type(value) is int):
+        from .own_labs import OwnLabsPlugin  # noqa: PLC0415  needed only with these options
+
+        config.pluginmanager.register(OwnLabsPlugin(given), "harness-own-labs")
     if (shard := config.getoption("--harness-shard")) is not None:
         from .shard import ShardPlugin  # noqa: PLC0415  needed only with this option
 

@@ -8,7 +8,8 @@ does not depend on expectations.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from copy import copy
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from multicast_harness._internal.plan.neighbours import resolved_in_earlier_release
@@ -49,6 +50,7 @@ from .model import (
     ToolRecord,
     UserspaceRouting,
 )
+from .multicast import MulticastLog, MulticastRecord
 from .probe_log import ToolLog
 from .program_log import ProgramLog
 from .schedule import first_due, near
@@ -108,6 +110,8 @@ class History:
         self.steps: tuple[StepExecuted, ...] = ()
         self.impairments: tuple[HostDisturbance, ...] = ()
         self.programs = ProgramLog()
+        self.multicast: dict[str, MulticastLog] = {}
+        """The flows and sockets of each host that has run user programs."""
         self.connections = ConnectionLog()
         self.port_states: list[PortState] = []
         self.queue_loads: list[QueueLoad] = []
@@ -159,6 +163,9 @@ class History:
                     self._take_frame(record)
                 case ProgramRecord():
                     self.programs.add(record)
+                case MulticastRecord():
+                    self.multicast.setdefault(record.host, MulticastLog(record.host)).add(record)
+                    continue  # these records must not change the period that the verdicts cover
                 case NodeReset() | NodeBooted():
                     power.append(record)
                 case PortState():
@@ -191,6 +198,7 @@ class History:
         self.tool_exits = tuple(record for record in tools if isinstance(record, ToolEnded | ToolCrashed))
         self._take_tools()
         self.impairments = tuple(impairments)
+        self._joins = members
         self.members = MembershipLog(self.plan, self._streams.values(), members, self.guard_s)
         self.switches = SwitchLog(self.plan, switch_events)
 
@@ -290,6 +298,31 @@ class History:
         Raises KeyError if the stream or sender is not in the plan.
         """
         return self._flows[stream, sender]
+
+    @property
+    def unused_stream_number(self) -> int:
+        """A number that no stream or probe tool of the plan has."""
+        return max((0, *self._streams, *(tool.number for tool in self.plan.tools))) + 1
+
+    def with_datagram(
+        self, plan: Plan, stream: PlanStream, joins: Iterable[Membership], *, has_arrived: bool
+    ) -> History:
+        """Return a copy for ``plan`` and another stream, which has sent one datagram to its watchers."""
+        other = copy(self)
+        vars(other).pop("send_times", None)
+        other.plan = replace(
+            plan, streams=(*plan.streams, stream), duration_s=max(plan.duration_s, stream.stop_s)
+        )
+        flow = Flow(
+            count=1, sent=((0, 1),), heard={host: bytearray([has_arrived]) for host in stream.watchers}
+        )
+        other._streams = self._streams | {stream.number: stream}
+        other._flows = self._flows | {(stream.number, stream.senders[0]): flow}
+        other._contested = self._contested | {stream.number: ()}
+        other.members = MembershipLog(
+            other.plan, other._streams.values(), (*self._joins, *joins), self.guard_s
+        )
+        return other
 
     def contested(self, stream: int) -> Spans:
         """Return the ranges of datagrams that were scheduled at almost the same time as a timeline step.

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.net.protocols.causes import NO_CAUSE, Cause
 from .boots import BootRecord
+from .multicast import MulticastRecord
 
 VIRTUAL_TIME_BUFFER_S = 30.0
 """How long a virtual-time lab buffers arrivals and losses, because each report costs many system calls."""
@@ -604,5 +605,6 @@ Record = (
     | NeighbourFault
     | HostChecked
     | ProgramRecord
+    | MulticastRecord
     | Ended
 )

@@ -65,6 +65,7 @@ from .model import (
     ToolStatistics,
     UserspaceRouting,
 )
+from .multicast import FiltersSeen, FlowSeen, SocketsSeen
 from .stored_causes import stored_sentence
 
 KINDS: dict[str, type[Record]] = {
@@ -111,6 +112,9 @@ KINDS: dict[str, type[Record]] = {
     "signal-incomplete": SignalIncomplete,
     "program-output": ProgramOutput,
     "program-exited": ProgramExited,
+    "flow": FlowSeen,
+    "sockets": SocketsSeen,
+    "filters": FiltersSeen,
     "ended": Ended,
 }
 """The record classes, keyed by the short name that identifies each class in ``run.jsonl``."""

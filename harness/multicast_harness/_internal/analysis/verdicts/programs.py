@@ -43,13 +43,38 @@ def evaluate_program(history: History, expectation: ExpectProgram, slack_s: floa
             break
     got = f"{expectation.program} on {hosts[0]} {results[hosts[0]][1]}"
     also = f" (also {status.value} on {names(hosts[1:])})" if hosts[1:] else ""
-    return Finding(
+    finding = Finding(
         status=status,
         expected=expected,
         got=f"{got}{also}",
         conclusion=f"The program {got}.",
         activity=() if status is Status.PASSED else _activity(history, window, hosts),
     )
+    if status is Status.FAILED and history.multicast:
+        return _with_losses(finding, history, window, hosts)
+    return finding
+
+
+def _with_losses(
+    finding: Finding, history: History, expectation: ExpectProgram, hosts: tuple[str, ...]
+) -> Finding:
+    """Add the multicast that the hosts were losing when they failed an expectation."""
+    from ..explanation.programs.losses import find_losses  # noqa: PLC0415  only needed for failures
+    from ..explanation.programs.text import describe_hosts, describe_loss  # noqa: PLC0415
+
+    runs = _executions(history, expectation.program, hosts[0])
+    times_s = [expectation.until_s]
+    if expectation.check is ProgramCheck.NEVER_PRINTS:
+        times_s += (line.at_s for line in islice(_matches(expectation, runs, math.inf), 1))
+    elif expectation.check is not ProgramCheck.PRINTS:
+        times_s += (run.exited.at_s for run in runs if run.exited and _is_unexpected(history, run.exited))
+    losses = find_losses(history, min(times_s), hosts)
+    lines = [*finding.activity, *describe_hosts(history.multicast.values())]
+    for loss in losses:
+        lines += describe_loss(loss)
+    # A crash usually has another cause than a loss at the same time.
+    is_cause = losses and losses[0].stopped_at and expectation.check is not ProgramCheck.KEEPS_RUNNING
+    return replace(finding, activity=tuple(lines), cause=losses[0].summary if is_cause else "")
 
 
 def _activity(history: History, expectation: ExpectProgram, hosts: tuple[str, ...]) -> tuple[str, ...]:

@@ -185,6 +185,13 @@ class Flush:
     """A request to record all output so far, including lines that have no newline yet."""
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RecordMulticast:
+    """A request to record the flows and sockets of ``host``, or those of all hosts and their filters."""
+
+    host: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class Finish:
     """A request to end the programs and tear the lab down. The lab does not answer it."""
@@ -198,7 +205,7 @@ class Call:
     duration_s: float
 
 
-Request = StartProgram | SignalProgram | FollowPlan | Advance | Flush | Call | Finish
+Request = StartProgram | SignalProgram | FollowPlan | Advance | Flush | RecordMulticast | Call | Finish
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -52,6 +52,7 @@ if TYPE_CHECKING:
     from .boot.booted_nodes import BootedNodes
     from .fencing.devices import FencingDevices
     from .persistent.scheduled_programs import ScheduledPrograms
+    from .workloads.multicast_watch.watch import MulticastWatch
 
 _QUIET_S = 0.002
 _ARRIVAL_LIMIT_S = 2.0
@@ -127,6 +128,8 @@ class Lab:
         self._bulk: list[BulkFlow] = []
         self._timeline = Timeline(plan, devices, self._traffic, emit, partial(move_address, plan, devices))
         self._programs: ScheduledPrograms | None = None
+        self._multicast: MulticastWatch | None = None
+        self._captures: list[Capture] = []
         self._fencing: FencingDevices | None = None
         self._booted: BootedNodes | None = None
         self._followers: list[Callable[[Action], None]] = [
@@ -173,6 +176,8 @@ class Lab:
         self._stack.callback(self._tools.close)
         if not self._plan.booted_nodes:
             self._tools.open()
+        if self._plan.programs or self._plan.booted_nodes or self._options.controller is not None:
+            self._watch_multicast()
         if self._plan.programs:
             self._open_programs()
         if self._plan.installed_fencing or self._plan.booted_nodes or self._options.programs is not None:
@@ -183,6 +188,7 @@ class Lab:
             with inside(namespace):
                 capture = Capture(interface, path, self._loop)
             self._stack.callback(capture.close)
+            self._captures.append(capture)
 
     def settle(self) -> None:
         """Prepare the lab for the scenario, and then start the scenario clock.
@@ -233,6 +239,8 @@ class Lab:
         self._tools.start()
         if self._programs is not None:
             self._programs.start()
+        if self._multicast is not None:
+            self._multicast.record_at_deadlines(self._plan)
         if runs_real_programs(self._plan) or self._devices.programs():
             self._stalls.watch_programs(self._devices.namespaces, self._has_paused_program)
         # Timers that became due during the set-up fire first. Their delay does not concern any step.
@@ -258,6 +266,8 @@ class Lab:
         if self._booted is not None:
             self._booted.finish()
         self._report_queues(math.inf)
+        if self._multicast is not None:
+            self._multicast.record_all()
         record_host_states(self._plan, self._options, self._devices.enter_host)
 
     def rest(self) -> None:
@@ -272,6 +282,7 @@ class Lab:
         from .persistent.lockstep import Lockstep  # noqa: PLC0415  see build
 
         assert self._options.programs is not None
+        assert self._multicast is not None
         self._phase("run")
         self.rest()
         lockstep = Lockstep(
@@ -282,12 +293,14 @@ class Lab:
             self._executor_for,
             self._loop,
             self._clock,
-            self._emit,
+            self._multicast,
         )
+        self._multicast.is_paused = lockstep.has_paused_program
         self._stack.callback(lockstep.close)
         self._follow_in_sandboxes = lockstep.follow
         self._stalls.watch_programs(self._devices.namespaces, lockstep.has_paused_program)
-        lockstep.serve(controller, on_flush=self._report_delays)
+        lockstep.serve(controller, on_flush=self._report_delays, on_reply=self._flush_captures)
+        self._multicast.record_all()
 
     def hold(self) -> None:
         """Keep the lab running and serve user commands until a user interrupts the lab."""
@@ -335,6 +348,8 @@ class Lab:
         self._execute(action if self._fencing is None else self._fencing.resets.adapt(action), late_s)
 
     def _execute(self, action: Action, late_s: float = 0.0) -> None:
+        if self._multicast is not None:
+            self._multicast.prepare_step(action)
         self._timeline.carry_out(action, late_s)
         for follow in self._followers:
             follow(action)
@@ -401,13 +416,28 @@ class Lab:
         self._tools.allow_sources(node)
         self._ears.reopen(node)
         self._marks.install(node)
+        if self._multicast is not None:
+            self._multicast.renew(node)
         self._reassembly.scale_timeouts()
+
+    def _watch_multicast(self) -> None:
+        from .workloads.multicast_watch.watch import MulticastWatch  # noqa: PLC0415  rarely needed
+
+        self._multicast = MulticastWatch(self._loop, self._clock, self._emit, self._devices.enter_host)
+        self._multicast.is_paused = self._has_paused_program
+        self._stack.callback(self._multicast.close)
+        self._multicast.add_planned_hosts(self._plan)
+
+    def _flush_captures(self) -> None:
+        for capture in self._captures:
+            capture.flush()
 
     def _open_programs(self) -> None:
         from .persistent.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
 
         if self._options.programs is None:
             raise LabError("this lab has not been allowed to run the programs of the scenario")
+        assert self._multicast is not None
         self._programs = ScheduledPrograms(
             self._plan,
             self._power,
@@ -415,7 +445,7 @@ class Lab:
             self._devices.namespaces(),
             self._loop,
             self._clock,
-            self._emit,
+            self._multicast.emit,
         )
         self._stack.callback(self._programs.close)
         self._follow_in_sandboxes = self._programs.follow

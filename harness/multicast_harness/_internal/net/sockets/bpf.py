@@ -21,6 +21,9 @@ MAX_FRAME = 65600
 _HEADERS = 128
 """The snap length, in bytes, that captures a datagram's protocol headers and the probe header."""
 _SO_ATTACH_FILTER = 26
+_PACKET_TYPE = 0xFFFFF004
+"""The offset that loads the direction of a frame (SKF_AD_OFF + SKF_AD_PKTTYPE)."""
+_PACKET_OUTGOING = 4
 
 Instruction = tuple[int, int, int, int]
 
@@ -99,6 +102,11 @@ CONTROL_FRAMES = _assembled(_CONTROL)
 These are IGMP, MLD with or without hop-by-hop options, and PIM addressed to all PIM routers (224.0.0.13,
 ff02::d).
 """
+
+OUTGOING_CONTROL_FRAMES = _assembled(
+    ((_LD_W, _PACKET_TYPE), (_JEQ, _PACKET_OUTGOING, "", "leave"), *_CONTROL)
+)
+"""A BPF filter that accepts those frames of ``CONTROL_FRAMES`` that the host itself sends."""
 
 CONTROL_AND_TAGGED = _assembled(
     ((_LD_H, 12), *((_JEQ, kind, "take", "") for kind in VLAN_ETHERTYPES), *_CONTROL)

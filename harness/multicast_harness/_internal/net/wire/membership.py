@@ -12,10 +12,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import IntEnum
-from ipaddress import IPv4Address, IPv6Address
+from ipaddress import IPv4Address, IPv6Address, ip_network
 from typing import assert_never
 
 Address = IPv4Address | IPv6Address
+
+_AUTOMATIC = tuple(
+    map(ip_network, ("224.0.0.1", "ff01::/126", "ff02::/126", "ff05::2", "ff02::1:ff00:0/104"))
+)
 
 
 class RecordType(IntEnum):
@@ -111,3 +115,8 @@ class ControlFrame:
     traffic_class: int
     router_alert: bool
     message: Message
+
+
+def is_automatic(group: Address) -> bool:
+    """Return whether an IP stack joins a group by itself (RFC 1112 section 7.2, RFC 4291 section 2.8)."""
+    return any(group in network for network in _AUTOMATIC)

@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping
 from typing import assert_never
 
 from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramOutput, Record
-from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.programs import (
     Advance,
     Call,
@@ -17,6 +16,7 @@ from multicast_harness._internal.engine.common.programs import (
     FollowPlan,
     ProgramSettings,
     ProgramStartError,
+    RecordMulticast,
     Reply,
     SignalProgram,
     StartProgram,
@@ -25,6 +25,7 @@ from multicast_harness._internal.errors import HarnessError, RuleRejectedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
 from ..recording.clock import Clock
+from ..workloads.multicast_watch.watch import MulticastWatch
 from .live_timeline import LiveTimeline, MakeExecutor
 from .node_power import NodePower
 from .supervisor import Supervisor
@@ -42,12 +43,12 @@ class Lockstep:
         executor: MakeExecutor,
         loop: Loop,
         clock: Clock,
-        emit: Emit,
+        multicast: MulticastWatch,
     ) -> None:
         self._plan = plan
         self._loop = loop
         self._clock = clock
-        self._emit = emit
+        self._multicast = multicast
         self._unseen: list[Record] = []
         """The program records that have been neither sent to the test nor checked by ``_has_happened``.
 
@@ -56,13 +57,19 @@ class Lockstep:
         self._programs = Supervisor(power, settings, networks, loop, clock, self._observe)
         self._timeline = LiveTimeline(executor, loop, clock, _raise)
 
-    def serve(self, controller: Controller, on_flush: Callable[[], None] = lambda: None) -> None:
-        """Serve requests until the test has finished. Call ``on_flush`` for each flush request."""
+    def serve(
+        self, controller: Controller, on_flush: Callable[[], None], on_reply: Callable[[], None]
+    ) -> None:
+        """Serve requests until the test has finished.
+
+        Call ``on_flush`` for each flush request, and ``on_reply`` before the test continues.
+        """
         self._timeline.follow(self._plan, 0.0)
         error: HarnessError | None = None
         value: object = None
         while True:
             self._unseen.clear()
+            on_reply()
             request = controller.exchange(Reply(at_s=self._clock.now(), error=error, value=value), self._loop)
             if isinstance(request, Finish):
                 return
@@ -89,12 +96,16 @@ class Lockstep:
         """Record the remaining output and kill all programs."""
         self._programs.close()
 
-    def _handle(self, request: StartProgram | SignalProgram | FollowPlan | Advance | Flush) -> None:
+    def _handle(
+        self, request: StartProgram | SignalProgram | FollowPlan | Advance | Flush | RecordMulticast
+    ) -> None:
         match request:
             case StartProgram():
                 self._programs.power.wait_for_boot(request.host)
+                self._multicast.add(request.host)
                 self._programs.start(request)
             case SignalProgram():
+                self._multicast.record(request.host)
                 self._programs.signal(request.program, request.host, request.number)
             case FollowPlan():
                 self._timeline.follow(request.plan, request.at_s)
@@ -105,11 +116,15 @@ class Lockstep:
                 )
             case Flush():
                 self._programs.flush()
+            case RecordMulticast(host=""):
+                self._multicast.record_all()
+            case RecordMulticast():
+                self._multicast.record(request.host)
             case _:
                 assert_never(request)
 
     def _observe(self, record: Record) -> None:
-        self._emit(record)
+        self._multicast.emit(record)
         self._unseen.append(record)
 
     def _has_happened(self, request: Advance) -> bool:

@@ -36,6 +36,14 @@ class Capture:
             except OSError as error:
                 raise write_error(self._path, error) from error
 
+    def flush(self) -> None:
+        """Make the frames so far readable in the file. Raises HostError if writing fails."""
+        self._read()
+        try:
+            self._file.flush()
+        except OSError as error:
+            raise write_error(self._path, error) from error
+
     def close(self) -> None:
         """Write the remaining frames and close the file. Raises HostError if writing fails."""
         try:

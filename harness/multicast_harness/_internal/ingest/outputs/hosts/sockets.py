@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
-from ipaddress import ip_address
 
 from multicast_harness._internal.facts import Place, ReversePathDrops
 from multicast_harness._internal.facts.gaps import Gap, GapKind
@@ -17,6 +16,7 @@ from multicast_harness._internal.facts.hosts import (
     UdpCounters,
     UdpSocket,
 )
+from multicast_harness._internal.net.sockets.udp_table import parse_udp_row
 from ..base.output_format import ParseContext, define_format
 from ..base.text import Line
 
@@ -197,26 +197,20 @@ def _netstat(sheet: ParseContext) -> None:
 
 
 _PROC_TITLE = r"^\s*sl +local_address +rem(?:ote)?_address .* drops$"
-_PROC_ROW = re.compile(
-    r"\s*\d+: (?P<address>[0-9A-F]{8}|[0-9A-F]{32}):(?P<port>[0-9A-F]{4}) "
-    r"(?:\S+ \S+ (?P<send>[0-9A-F]{8}):(?P<receive>[0-9A-F]{8}))?.* (?P<drops>\d{1,12})$"
-)
 
 
 def _proc_udp(sheet: ParseContext) -> None:
     for line in sheet.block.lines:
-        if row := _PROC_ROW.match(line.text):
-            # The kernel prints each 32-bit word of the address in host byte order.
-            packed = b"".join(bytes.fromhex(word)[::-1] for word in re.findall(".{8}", row["address"]))
+        if row := parse_udp_row(line.text, "little"):
             sheet.facts.append(
                 UdpSocket(
                     where=sheet.block.host,
                     at=sheet.at(line),
-                    address=str(ip_address(packed)),
-                    port=int(row["port"], 16),
-                    drops=int(row["drops"]),
-                    receive_queue=int(row["receive"] or "0", 16),
-                    send_queue=int(row["send"] or "0", 16),
+                    address=str(row.address),
+                    port=row.port,
+                    drops=row.drops,
+                    receive_queue=row.receive_queue,
+                    send_queue=row.send_queue,
                 )
             )
         elif re.match(_PROC_TITLE, line.text):

@@ -1,0 +1,270 @@
+"""Trace one observed datagram of a program.
+
+The datagram becomes a stream for ``trace.explain``, in a plan that has the recorded firewalls of its two
+hosts. The observations on these hosts then replace the first and the last hop.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import cached_property
+from ipaddress import IPv4Address, ip_address
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import Membership
+from multicast_harness._internal.analysis.observations.multicast import FlowSeen
+from multicast_harness._internal.analysis.observations.program_log import ProgramLog
+from multicast_harness._internal.net.wire.membership import is_automatic
+from multicast_harness._internal.plan.types.devices import FirewallCommand
+from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
+from ..model import Explanation, Hop, HopKind
+from ..network_state import NetworkState
+from ..reasons import sentences
+from ..trace import explain
+from .sockets import JOIN_DELAY_S, explain_membership, explain_sockets, memberships_at
+
+MAX_TRANSIT_S = 2.0
+"""The time for which a datagram that no hop is known to drop may still be on its way."""
+_TRANSIT_S = 0.02
+_UDP_HEADER = 8
+
+
+class ObservedDatagram:
+    """The last datagram of the record ``sent``, on its way to an observed host."""
+
+    def __init__(self, scene: NetworkState, sent: FlowSeen, receiver: str) -> None:
+        self.sent = sent
+        self._scene = scene.at(sent.at_s)
+        self._history = scene.history
+        self._log = scene.history.multicast[receiver]
+        self._joined = memberships_at(self._log, sent.group, sent.at_s)
+
+    @cached_property
+    def origin(self) -> PlanHost | None:
+        """The plan's interface through which the datagram left, or None if the plan has no such interface."""
+        interfaces = self._scene.plan.interfaces_of(self.sent.host)
+        named = next((host for host in interfaces if host.interface == self.sent.interface), None)
+        # A bond or a VLAN of the host itself can send through any of its adapters.
+        owner = self._scene.plan.host_with(ip_address(self.sent.source))
+        return owner if named and not named.managed and owner in interfaces else named
+
+    @cached_property
+    def target(self) -> PlanHost:
+        """The plan's interface on which the receiver is most likely to expect the datagram."""
+        interfaces = self._scene.plan.interfaces_of(self._log.host)
+        return max(interfaces, key=lambda host: (host.interface in self._joined, self._is_on_link(host)))
+
+    @property
+    def rank(self) -> tuple[bool, bool, bool, float]:
+        """A key that is highest for the copy of a datagram that has the best chance of being delivered."""
+        return self.has_arrived(), self.origin is not None, self._is_on_link(self.target), self.sent.at_s
+
+    def has_arrived(self, within_s: float = _TRANSIT_S) -> bool:
+        """Return whether the datagram reached the receiver, on a member interface if there is one."""
+        interfaces = self._interfaces_reached(self._log.host, within_s)
+        return any(name in self._joined or not self._joined for name in interfaces)
+
+    def explain(self) -> Explanation:
+        """Explain why the datagram did or did not reach a socket of the receiver."""
+        has_arrived = self.has_arrived()
+        traced = self.trace(has_arrived=has_arrived)
+        hops = [self._sender_hop(), *(traced.hops[1:-1] if traced else ())]
+        is_stopped = any(hop.passes is False for hop in hops)
+        if has_arrived and is_stopped:  # it took a path that the plan does not describe
+            hops = [replace(hops[0], passes=True)]
+        elif not is_stopped:
+            has_arrived = self.has_arrived(MAX_TRANSIT_S)
+        hops.append(self._receiver_hop(traced, has_arrived=has_arrived))
+        delivered: bool | None = has_arrived and hops[-1].passes is not False
+        if not has_arrived and self._log.missed:
+            delivered = None
+        return Explanation(
+            stream=str(self.sent.channel),
+            group=self.sent.group,
+            sender=self.sent.host,
+            receiver=self._log.host,
+            at_s=self.sent.at_s,
+            hops=tuple(hops),
+            delivered=delivered,
+            summary=sentences(self._scene, *self._summarise(hops, traced, has_arrived=has_arrived)),
+        )
+
+    # --- the trace ----------------------------------------------------------------------------------------
+
+    def trace(self, *, has_arrived: bool) -> Explanation | None:
+        """Trace the datagram as a stream. Return None if the plan does not describe its network."""
+        if (derived := self.as_stream(has_arrived=has_arrived)) is None:
+            return None
+        history, stream = derived
+        return explain(history, stream, stream.senders[0], self.target.name, stream.start_s)
+
+    def as_stream(self, *, has_arrived: bool) -> tuple[History, PlanStream] | None:
+        """Return a history in which the datagram is a stream, and that stream, or None as in ``trace``."""
+        sent, group = self.sent, ip_address(self.sent.group)
+        if self.origin is None:
+            return None
+        period_s = sent.period_s or 1.0
+        stream = PlanStream(
+            name=str(sent.channel),
+            number=self._history.unused_stream_number,
+            cast=Cast.MULTICAST,
+            group=group,
+            protocol=sent.protocol,
+            port=sent.port,
+            source_port=sent.source_port,
+            source_specific=any(sources.startswith("include") for sources in self._joined.values()),
+            senders=(self.origin.name,),
+            receivers=(self.target.name,) if is_automatic(group) else (),
+            watchers=(self.target.name,),
+            period_s=period_s,
+            size=sent.size if sent.port else sent.size - _UDP_HEADER,
+            ttl=sent.ttl,
+            start_s=sent.at_s,
+            stop_s=sent.at_s + period_s / 2,
+        )
+        plan = self._history.plan
+        plan = replace(plan, hosts=tuple(map(self._as_observed, plan.hosts)))
+        history = self._history.with_datagram(plan, stream, self._joins(stream), has_arrived=has_arrived)
+        # The trace doubts the firewall of a host with programs, which is unnecessary if it was recorded.
+        history.programs = ProgramLog()
+        for execution in self._history.programs.executions:
+            if self._firewall(execution.started.host) is None:
+                history.programs.executions.append(execution)
+        return history, stream
+
+    def _firewall(self, host: str) -> tuple[FirewallCommand, ...] | None:
+        """Return the recorded firewall of the sender or the receiver, or None if it is unknown."""
+        if host not in {self.sent.host, self._log.host}:
+            return None
+        if (seen := self._history.multicast[host].filters_at(self.sent.at_s)) is None:
+            return None
+        rules = zip(seen.tools, seen.rules, strict=False)
+        return tuple(FirewallCommand(tool=tool, arguments=(), text=text) for tool, text in rules)
+
+    def _as_observed(self, host: PlanHost) -> PlanHost:
+        if (firewall := self._firewall(host.owner)) is not None:
+            host = replace(host, firewall=firewall)
+        if self.origin is None or host.name != self.origin.name:
+            return host
+        source = ip_address(self.sent.source)
+        if isinstance(source, IPv4Address):
+            return replace(host, address=source)
+        return replace(host, link_local=source, address6=source)
+
+    def _joins(self, stream: PlanStream) -> Iterator[Membership]:
+        """Yield the membership of each observed host at each of its samples."""
+        for name, log in self._history.multicast.items():
+            node = self.target.name if log is self._log else name
+            for sample in () if is_automatic(stream.group) else log.samples:
+                is_member = self.sent.group in sample.groups
+                is_just_after = is_member and 0 < sample.at_s - stream.start_s <= JOIN_DELAY_S
+                at_s = stream.start_s if is_just_after else sample.at_s
+                yield Membership(at_s=at_s, node=node, stream=stream.number, joined=is_member)
+
+    # --- the observations ---------------------------------------------------------------------------------
+
+    def _is_on_link(self, host: PlanHost) -> bool:
+        return self.origin is not None and host.switch in self._scene.domain(self.origin.name)
+
+    def _interfaces_reached(self, host: str, within_s: float, *, outgoing: bool = False) -> list[str]:
+        sent, log = self.sent, self._history.multicast.get(host)
+        records = (log.sent if outgoing else log.arrived).get(sent.channel, []) if log else []
+        return [
+            seen.interface
+            for seen in records
+            if seen.source == sent.source
+            and seen.max_size >= sent.size
+            and seen.first_s - within_s <= sent.at_s <= seen.at_s + self._history.guard_s
+        ]
+
+    def _sender_hop(self) -> Hop:
+        sent = self.sent
+        limit = "hop limit" if ":" in sent.group else "TTL"
+        why = f"sends {sent.size} bytes to {sent.channel} on {sent.interface}, with {limit} {sent.ttl}"
+        hop = Hop(kind=HopKind.SENDER, device=sent.host, port=sent.interface, passes=True, why=why)
+        if sent.interface != "lo":
+            return hop
+        return replace(
+            hop, passes=False, cause=f"{sent.host} sends to {sent.group} on the loopback interface."
+        )
+
+    def _receiver_hop(self, traced: Explanation | None, *, has_arrived: bool) -> Hop:
+        obstacle = explain_membership(self._log, self.sent)
+        if has_arrived:
+            obstacle = obstacle or self._explain_filters(traced) or explain_sockets(self._log, self.sent)
+        member = f"is a member of {self.sent.group} on {', '.join(self._joined) or 'every interface'}"
+        return Hop(
+            kind=HopKind.RECEIVER,
+            device=self._log.host,
+            port=self.target.interface,
+            passes=not obstacle,
+            why=obstacle or member,
+            cause=obstacle and f"{self._log.host} {obstacle}.",
+            unknown="" if obstacle or has_arrived else "the datagram was not seen there",
+        )
+
+    def _explain_filters(self, traced: Explanation | None) -> str:
+        """Explain why the receiver's IP stack drops the datagram, or return an empty string."""
+        if traced is not None and traced.hops[-1].passes is False:
+            return traced.hops[-1].why
+        sent, filters = self.sent, self._log.filters_at(self.sent.at_s)
+        # The routes were checked only when the filters were recorded.
+        if filters is None or any(sent.at_s < step.at_s <= filters.at_s for step in self._history.steps):
+            return ""
+        reached = [
+            name for name in self._interfaces_reached(self._log.host, MAX_TRANSIT_S) if name in self._joined
+        ]
+        if not reached or any(f"{name} {sent.source}" not in filters.unroutable for name in reached):
+            return ""
+        return (
+            "drops the datagram because reverse path filtering (rp_filter) is on, and it has no route to "
+            f"{sent.source} through {reached[0]}"
+        )
+
+    def _summarise(self, hops: list[Hop], traced: Explanation | None, *, has_arrived: bool) -> Iterator[str]:
+        stop = next((hop for hop in hops if hop.passes is False), None)
+        if hops[-1].passes is False:
+            # A switch that lacks the membership is only a consequence.
+            yield stop.cause if stop and stop.kind is not HopKind.SWITCH else ""
+            yield hops[-1].cause
+        elif has_arrived:
+            yield f"the datagram reached {self._log.host}, and its records show no reason for a drop there"
+        elif stop is hops[0]:
+            yield hops[0].cause
+        elif stop is not None:
+            yield self._describe_interfaces()
+            if self._is_traceable():
+                yield stop.cause if traced is None or traced.stopped_at is not stop else traced.summary
+        else:
+            yield self._describe_interfaces()
+            chance = next((hop for hop in hops if hop.passes is None), None)
+            yield chance.cause if chance else "the cause is unknown"
+            yield f"the datagram was last seen {self._last_place(hops)}"
+            yield from (hop.unknown for hop in hops if hop.kind is HopKind.ROUTER)
+
+    def _is_traceable(self) -> bool:
+        """Return False if a program has joined on an interface that the trace knows nothing about."""
+        return not self._joined or self.target.interface in self._joined or not self.target.managed
+
+    def _describe_interfaces(self) -> str:
+        """State which interfaces the two programs use, if that choice may be the mistake."""
+        plan, sent = self._scene.plan, self.sent
+        domain = self._scene.domain(self.target.name)
+        has_choice = any(host.switch in domain for host in plan.interfaces_of(sent.host)) or any(
+            map(self._is_on_link, plan.interfaces_of(self._log.host))
+        )
+        if self._is_traceable() and (self._is_on_link(self.target) or not has_choice or not self._joined):
+            return ""
+        return (
+            f"{sent.host} sends on {sent.interface}, but {self._log.host} has joined {sent.group} on "
+            f"{', '.join(self._joined)}, which the scenario does not put in the same network"
+        )
+
+    def _last_place(self, hops: list[Hop]) -> str:
+        for hop in reversed(hops[1:]):
+            if hop.port in self._interfaces_reached(hop.device, MAX_TRANSIT_S, outgoing=True):
+                return f"leaving {hop.device} on {hop.port}"
+            if interfaces := self._interfaces_reached(hop.device, MAX_TRANSIT_S):
+                return f"arriving at {hop.device} on {interfaces[0]}"
+        return f"leaving {self.sent.host} on {self.sent.interface}"

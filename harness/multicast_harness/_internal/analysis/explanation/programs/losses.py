@@ -1,0 +1,221 @@
+"""Select the observed datagrams that a program waits for and does not get.
+
+No scenario states which hosts should receive a program's flow. A host counts as a receiver if it has joined
+the group and bound the port. If it has done only one of the two, it counts unless it receives another flow
+that explains its membership or its socket.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+from ipaddress import ip_address
+from itertools import islice
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.multicast import (
+    Channel,
+    FlowSeen,
+    MulticastLog,
+    SocketsSeen,
+)
+from multicast_harness._internal.net.wire.membership import is_automatic
+from ..model import Explanation, HopKind
+from ..network_state import NetworkState
+from ..reasons import sentences
+from .datagram import MAX_TRANSIT_S, ObservedDatagram
+from .silence import explain_silence
+from .sockets import JOIN_DELAY_S
+
+_MAX_TRACES = 200
+_MAX_LOSSES = 3
+
+
+def explain_flow(
+    history: History, channel: Channel, sender: str, receiver: str, at_s: float
+) -> Explanation | None:
+    """Explain the last datagram that a host had sent to a channel by ``at_s``, or return None."""
+    datagram = _last_datagram(NetworkState(history), history.multicast[sender].sent[channel], receiver, at_s)
+    return None if datagram is None else datagram.explain()
+
+
+def find_losses(history: History, at_s: float, hosts: Collection[str] = ()) -> list[Explanation]:
+    """Explain a few losses that last until ``at_s``, or until their sender or receiver has ended.
+
+    ``hosts`` selects the losses to these hosts, followed by those from them. Known causes come first.
+    """
+    scene = NetworkState(history)
+    candidates = []
+    for records, receiver, until_s in _expected_flows(history, at_s):
+        is_selected = not hosts or receiver.host in hosts or records[0].host in hosts
+        if is_selected and (datagram := _last_datagram(scene, records, receiver.host, until_s)):
+            candidates.append((datagram, records, receiver, until_s))
+    candidates.sort(key=lambda candidate: candidate[0].has_arrived())
+    losses = list(filter(None, (_find_loss(scene, *candidate) for candidate in candidates[:_MAX_TRACES])))
+    silent = (loss for loss in explain_silence(scene, at_s) if not hosts or loss.receiver in hosts)
+    losses += islice(silent, _MAX_LOSSES)
+    losses.sort(key=lambda loss: (loss.receiver not in hosts, loss.stopped_at is None))
+    distinct: dict[str, Explanation] = {}
+    for loss in losses:
+        distinct.setdefault(loss.summary, loss)
+    return list(distinct.values())[:_MAX_LOSSES]
+
+
+def _expected_flows(history: History, at_s: float) -> Iterator[tuple[list[FlowSeen], MulticastLog, float]]:
+    """Yield the records of each sender and channel, with each receiver and the time until which it waited."""
+    streams = {(str(stream.group), stream.port): stream for stream in history.plan.streams}
+    for sender in history.multicast.values():
+        for channel in sender.sent:
+            records = _own_records(sender, channel)
+            stream = streams.get((channel.group, channel.port))
+            for receiver in history.multicast.values():
+                is_planned = stream and history.members.intervals(stream.number, receiver.host)
+                if not records or receiver is sender or is_planned:
+                    continue
+                if (until_s := _waits_until(receiver, channel, at_s)) is not None:
+                    yield records, receiver, until_s
+
+
+def _own_records(log: MulticastLog, channel: Channel) -> list[FlowSeen]:
+    """Return the records of the datagrams that a host has sent, without those that it has forwarded."""
+    is_own: dict[str, bool] = {}
+    for seen in sorted((*log.sent[channel], *log.arrived.get(channel, ())), key=lambda seen: seen.first_s):
+        is_own.setdefault(seen.source, seen.outgoing or seen.interface == "lo")
+    return [seen for seen in log.sent[channel] if is_own[seen.source]]
+
+
+def _waits_until(log: MulticastLog, channel: Channel, at_s: float) -> float | None:
+    """Return the last time up to ``at_s`` at which a host waited for a channel, or None if it never did."""
+    until_s = at_s
+    for sample in reversed(log.samples):
+        if sample.previous_s > at_s:
+            continue
+        if _is_waiting(log, sample, channel):
+            return until_s
+        until_s = min(until_s, sample.at_s - JOIN_DELAY_S)
+    return None
+
+
+def _is_waiting(log: MulticastLog, sample: SocketsSeen, channel: Channel) -> bool:
+    has_joined, has_port = channel.group in sample.groups, channel.port in sample.ports
+    if not channel.port or has_joined == has_port:
+        return has_joined
+    if is_automatic(ip_address(channel.group)):
+        return True
+    served = [other for other in log.arrived if other.group in sample.groups and other.port in sample.ports]
+    if has_port:
+        return all(other.port != channel.port for other in served)
+    # A socket that only sends has a port too.
+    sending = {
+        records[-1].source_port
+        for other, records in log.sent.items()
+        if records[-1].source_port != other.port
+    }
+    return bool(set(sample.ports) - sending) and all(other.group != channel.group for other in served)
+
+
+def _last_datagram(
+    scene: NetworkState, records: list[FlowSeen], receiver: str, at_s: float
+) -> ObservedDatagram | None:
+    """Return the last datagram up to a time. If it was sent on several interfaces, choose the best copy."""
+    copies: dict[tuple[str, str, int], FlowSeen] = {}
+    for seen in records:
+        if seen.first_s <= at_s:
+            copies[seen.interface, seen.source, seen.ttl] = seen.until(at_s)
+    # A copy that ended before another one began has been replaced, for example after a change of routes.
+    starts = {(seen.interface, seen.source, seen.ttl): seen.first_s for seen in reversed(records)}
+    latest = max(copies, key=lambda key: copies[key].at_s, default=None)
+    if latest is None:
+        return None
+    current = (seen for seen in copies.values() if seen.at_s >= starts[latest] - MAX_TRANSIT_S)
+    return max((ObservedDatagram(scene, seen, receiver) for seen in current), key=lambda each: each.rank)
+
+
+def _find_loss(
+    scene: NetworkState,
+    datagram: ObservedDatagram,
+    records: list[FlowSeen],
+    receiver: MulticastLog,
+    until_s: float,
+) -> Explanation | None:
+    found = datagram.explain()
+    settled_s = scene.history.plan.duration_s - MAX_TRANSIT_S
+    if not found.delivered and found.stopped_at is None and found.at_s > settled_s:  # it may be on its way
+        if (earlier := _last_datagram(scene, records, receiver.host, settled_s)) is None:
+            return None
+        datagram, found = earlier, earlier.explain()
+    sent = datagram.sent
+    if found.delivered:
+        same = [seen for seen in records if (seen.interface, seen.source) == (sent.interface, sent.source)]
+        return _find_size_limit(scene, same, receiver.host, until_s) or _find_random_loss(
+            scene, found, same, receiver
+        )
+    if found.delivered is None or _is_harmless(scene.history, found, sent, receiver):
+        return None
+    return found
+
+
+def _is_harmless(history: History, found: Explanation, sent: FlowSeen, receiver: MulticastLog) -> bool:
+    """Return whether a healthy network loses such a datagram too."""
+    stop, channel = found.stopped_at, sent.channel
+    if (
+        stop is not None
+        and stop.kind in {HopKind.ROUTER, HopKind.CABLE}
+        and _has_relay(history, sent, receiver)
+    ):
+        return True
+    joined_s = next((sample.at_s for sample in receiver.samples if sent.group in sample.groups), None)
+    if joined_s is None:
+        # Several publishers may bind the group's port. Their subscribers are the members that do not send.
+        others = (log for log in history.multicast.values() if channel not in log.sent)
+        has_subscriber = any(sent.group in log.sample_at(sent.at_s).groups for log in others)
+        return channel in receiver.sent and has_subscriber
+    if sent.at_s > joined_s + JOIN_DELAY_S or (stop and stop.kind not in {HopKind.SWITCH, HopKind.RECEIVER}):
+        return False
+    # A late join matters only if the flow has ended, and the receiver neither sends queries nor gets data.
+    is_served = any(seen.at_s > joined_s for seen in receiver.arrived.get(channel, ()))
+    is_due = history.plan.duration_s < sent.at_s + max(2 * sent.period_s, MAX_TRANSIT_S)
+    return is_served or is_due or channel in receiver.sent
+
+
+def _has_relay(history: History, sent: FlowSeen, receiver: MulticastLog) -> bool:
+    """Return whether a program such as an mDNS reflector takes part in the networks of both hosts."""
+    heard = {seen.source for seen in receiver.arrived.get(sent.channel, ())}
+    for log in history.multicast.values():
+        incoming = {
+            seen.interface for seen in log.arrived.get(sent.channel, ()) if seen.source == sent.source
+        }
+        if incoming and sent.channel in log.sent:
+            onward = (seen for seen in _own_records(log, sent.channel) if seen.interface not in incoming)
+            if any(seen.source in heard for seen in onward):
+                return True
+    return False
+
+
+def _find_size_limit(
+    scene: NetworkState, records: list[FlowSeen], receiver: str, until_s: float
+) -> Explanation | None:
+    """Explain the loss of a flow's largest datagram, if an empty datagram would have passed at that time."""
+    candidates = (seen for seen in records if seen.max_size_s <= until_s)
+    if (largest := max(candidates, key=lambda seen: (seen.max_size, seen.at_s), default=None)) is None:
+        return None
+    sent = replace(largest.until(largest.max_size_s), at_s=largest.max_size_s, size=largest.max_size)
+    datagram = ObservedDatagram(scene, sent, receiver)
+    if datagram.has_arrived() or (found := datagram.explain()).stopped_at is None:
+        return None
+    empty = ObservedDatagram(scene, replace(sent, size=0), receiver).trace(has_arrived=True)
+    return found if empty is not None and empty.stopped_at is None else None
+
+
+def _find_random_loss(
+    scene: NetworkState, found: Explanation, records: list[FlowSeen], receiver: MulticastLog
+) -> Explanation | None:
+    """Report the missing datagrams of a flow whose last datagram has passed a lossy hop."""
+    lossy = next((hop for hop in found.hops if hop.passes is None and not hop.unknown), None)
+    sent = sum(seen.count for seen in records)
+    arrivals = receiver.arrived[records[0].channel]
+    arrived = sum(seen.count for seen in arrivals if seen.source == records[0].source)
+    if lossy is None or receiver.missed or arrived >= sent:
+        return None
+    counts = f"{arrived} of the {sent} datagrams have reached {receiver.host}"
+    return replace(found, summary=sentences(scene, lossy.cause, counts))

@@ -1,0 +1,100 @@
+"""Explains from a host's recorded memberships and sockets why its programs do not get a datagram.
+
+Each explanation is a phrase whose subject is the host, and is empty if the records show no obstacle.
+"""
+
+from __future__ import annotations
+
+from ipaddress import ip_address
+
+from multicast_harness._internal.analysis.observations.multicast import (
+    BoundSocket,
+    Channel,
+    FlowSeen,
+    MulticastLog,
+    SocketsSeen,
+)
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.net.wire.membership import is_automatic
+from multicast_harness._internal.text import abbreviate, count
+
+JOIN_DELAY_S = 0.05
+"""The longest time between a join and the sample that its membership report triggers."""
+_UNREAD_S = 2.0
+_MAX_LISTED = 4
+
+
+def memberships_at(log: MulticastLog, group: str, at_s: float) -> dict[str, str]:
+    """Return the source filter of each interface on which a host was a member of a group."""
+    return log.sample_at(at_s).joined(group) or log.sample_at(at_s + JOIN_DELAY_S).joined(group)
+
+
+def explain_membership(log: MulticastLog, datagram: FlowSeen) -> str:
+    """Explain why a host's memberships do not include a datagram."""
+    group, at_s = datagram.group, datagram.at_s
+    if is_automatic(ip_address(group)):
+        return ""
+    joined = memberships_at(log, group, at_s)
+    if not joined:
+        return _explain_missing_join(log, group, at_s)
+    if set(joined) == {"lo"}:
+        return f"has joined {group} only on the loopback interface"
+    for source_filter in joined.values():
+        mode, *sources = source_filter.split() or ["exclude"]
+        if (datagram.source in sources) == (mode == "include"):
+            return ""
+    if mode == "exclude":
+        return f"blocks the source {datagram.source} in its membership of {group}"
+    return (
+        f"accepts {group} only from {abbreviate(sources, _MAX_LISTED)}, but the source is {datagram.source}"
+    )
+
+
+def _explain_missing_join(log: MulticastLog, group: str, at_s: float) -> str:
+    times = [sample.at_s for sample in log.samples if group in sample.groups]
+    if earlier := [joined_s for joined_s in times if joined_s <= at_s]:
+        left_s = min(
+            sample.at_s for sample in log.samples if sample.at_s >= earlier[-1] and group not in sample.groups
+        )
+        return f"left {group} at {format_time(left_s)}"
+    if times:
+        return f"did not join {group} until {format_time(times[0])}, after the datagram was sent"
+    others = abbreviate(list(dict.fromkeys(log.sample_at(at_s).groups)), _MAX_LISTED)
+    return f"has not joined {group}" + (f"; it is a member of {others}" if others else "")
+
+
+def explain_sockets(log: MulticastLog, datagram: FlowSeen) -> str:
+    """Explain why no program reads a datagram that the host's IP stack has accepted."""
+    channel = datagram.channel
+    before, after = log.sample_at(datagram.at_s), log.sample_after(datagram.at_s)
+    if not channel.port:
+        return ""
+    if matching_sockets(before, channel) or matching_sockets(after, channel):
+        return _explain_backlog(log, channel, after)
+    if bound := [each.address for each in before.sockets if each.port == channel.port]:
+        addresses = abbreviate(bound, _MAX_LISTED)
+        return f"has bound port {channel.port} to {addresses}, so the socket does not receive {channel.group}"
+    ports = abbreviate(list(map(str, dict.fromkeys(before.ports))), _MAX_LISTED) or "none"
+    return f"has no socket on UDP port {channel.port} (its UDP ports: {ports})"
+
+
+def matching_sockets(sample: SocketsSeen, channel: Channel) -> list[BoundSocket]:
+    """Return the sockets whose address and port match a channel. An IPv6 socket can also receive IPv4."""
+    addresses = {channel.group, "::", "::" if ":" in channel.group else "0.0.0.0"}  # noqa: S104  nothing is bound
+    return [each for each in sample.sockets if each.port == channel.port and each.address in addresses]
+
+
+def _explain_backlog(log: MulticastLog, channel: Channel, sample: SocketsSeen) -> str:
+    """Describe unread or dropped datagrams, unless one socket keeps up. Other sockets may only send."""
+    sockets = matching_sockets(sample, channel)
+    queued = min((each.queued for each in sockets), default=0)
+    if queued and sample.paused:
+        return f"does not read its socket on port {channel.port}, because the program is paused"
+    earlier = matching_sockets(log.sample_at(sample.at_s - _UNREAD_S), channel)
+    drops = min((each.drops for each in sockets), default=0)
+    if drops > min((each.drops for each in earlier), default=0):
+        reason = "because its receive buffer is full" if queued else "for example for lack of buffer space"
+        return f"has dropped {count(drops, 'datagram')} at its socket on port {channel.port}, {reason}"
+    if 0 < min((each.queued for each in earlier), default=0) < queued:
+        return f"does not keep up with its socket on port {channel.port}, whose queue holds {queued} bytes"
+    return ""

@@ -1,0 +1,1 @@
+"""Observe the multicast of user programs, without changing the configuration of their hosts."""

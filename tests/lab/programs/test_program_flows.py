@@ -1,0 +1,252 @@
+"""A lab observes the multicast of programs, and explains their losses."""
+
+import shutil
+import sys
+from contextlib import contextmanager
+
+import pytest
+from multicast_harness import explain, open_lab, run_scenario
+from multicast_harness._internal.analysis.explanation.programs.losses import find_losses
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.record import read
+from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ArgumentError, LabError
+from multicast_harness._internal.net.wire import pcap
+
+from support.scenarios import feed
+
+pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
+
+SWITCH = "{profile: juniper-ex, querier: on}"
+APART = "nodes: {pub: {on: sw1}, sub: {on: sw2}}"
+FLAT = f"switches: {{sw1: {SWITCH}}}, nodes: {{pub: {{on: sw1}}, sub: {{on: sw1}}}}"
+IPV6 = f"ipv6: on, {FLAT}"
+TWO = "switches: {sw: {count: 2, profile: juniper-ex}}"
+NO_QUERIER = f"{TWO}, links: chain, {APART}"
+ROUTED = f"{TWO}, {APART}, routers: {{r1: {{nics: {{eth0: {{on: sw1}}, eth1: {{on: sw2}}}}, routes: on}}}}"
+NARROW = f"switches: {{sw1: {SWITCH}, sw2: {SWITCH}}}, links: [{{between: [sw1, sw2], mtu: 1300}}], {APART}"
+DUAL = (
+    "switches: {sw: {count: 2, profile: juniper-ex, querier: on}}, nodes: {"
+    "pub: {nics: {eth0: {on: sw1, address: 10.1.0.1/24}, eth1: {on: sw2, address: 10.2.0.1/24}}}, "
+    "sub: {nics: {eth0: {on: sw1, address: 10.1.0.2/24}, eth1: {on: sw2, address: 10.2.0.2/24}}}}"
+)
+RECEIVE = "bind join read"
+MDNS = "--group 224.0.0.251 --port 5353"
+MDNS6 = "--group ff02::fb --port 5353 --interface eth0"
+NFT = "nft 'table inet own { chain in { type filter hook input priority 0; udp dport 5000 drop; }; }'"
+
+
+@pytest.fixture
+def opened(tmp_path, request):
+    shutil.copy(feed.__file__, tmp_path)
+
+    @contextmanager
+    def open_network(network, backend="virtual", **options):
+        if backend == "virtual":
+            request.getfixturevalue("kernel")
+        (tmp_path / "a.scenario.yaml").write_text(f"scenario: A feed\nnetwork: {{{network}}}\n")
+        with open_lab(
+            "a.scenario.yaml", backend=backend, directory=tmp_path, folder=tmp_path, **options
+        ) as lab:
+            yield lab
+
+    return open_network
+
+
+def start(lab, node, arguments):
+    program = lab.nodes[node].start(sys.executable, "-IS", "feed.py", *arguments.split(), may_exit=True)
+    program.wait_for("ready", within=30)
+    return program
+
+
+def stored_losses(lab):
+    plan = plan_file.load(lab.folder / "plan.json")
+    return find_losses(History(read(lab.folder), plan), plan.duration_s)
+
+
+def assert_loss(lab, device, detail):
+    """Check the only loss. ``device`` must drop the datagram, and its cause must contain ``detail``."""
+    (loss,) = stored_losses(lab)
+    assert (loss.sender, loss.receiver, loss.delivered) == ("pub", "sub", False)
+    assert device in [hop.device for hop in loss.hops if hop.passes is False]
+    assert detail in loss.summary
+
+
+FAULTS = {
+    "no querier": (NO_QUERIER, "", RECEIVE, "sw1", "querier"),
+    "ttl": (ROUTED, "--ttl 1", RECEIVE, "r1", "TTL of 1"),
+    "mtu of one earlier datagram": (NARROW, "--sizes 8 1400 8 8 --count 4", RECEIVE, "sw1", "1300"),
+    "mtu of fragments": (NARROW, "--sizes 2000", RECEIVE, "sw1", "1300"),
+    "other group": (FLAT, "", f"{RECEIVE} --group 239.1.2.4", "sub", "239.1.2.4"),
+    "other port": (FLAT, "", f"{RECEIVE} --port 5001", "sub", "5001"),
+    "unicast bind": (FLAT, "", f"{RECEIVE} --address sub", "sub", "10.77.0.2"),
+    "other interface": (DUAL, "", f"{RECEIVE} --interface eth1", "sw1", "eth1"),
+    "loopback": (FLAT, "--interface lo", RECEIVE, "pub", "loopback"),
+    "other source": (
+        FLAT,
+        "--group 232.1.1.1",
+        f"{RECEIVE} --group 232.1.1.1 --sources 10.9.9.9",
+        "sub",
+        "10.9.9.9",
+    ),
+    "blocked source": (FLAT, "", f"{RECEIVE} --block 10.77.0.1", "sub", "10.77.0.1"),
+    "other IPv6 source": (
+        IPV6,
+        "--group ff3e::9",
+        f"{RECEIVE} --group ff3e::9 --sources fd00::9",
+        "sub",
+        "fd00::9",
+    ),
+    "routed mDNS": (ROUTED, MDNS, f"{RECEIVE} {MDNS}", "r1", "link-local"),
+    "routed IPv6 mDNS": (f"ipv6: on, {ROUTED}", MDNS6, f"{RECEIVE} {MDNS6}", "r1", "link-local"),
+    "unread socket": (FLAT, "", "bind join", "sub", "queue"),
+}
+
+
+@pytest.mark.parametrize("name", FAULTS)
+def test_a_fault_is_located(opened, name):
+    network, publisher, subscriber, device, detail = FAULTS[name]
+    with opened(network) as lab:
+        start(lab, "sub", subscriber)
+        start(lab, "pub", f"send {publisher}")
+        lab.sleep(10)
+    assert_loss(lab, device, detail)
+
+
+@pytest.mark.parametrize(
+    ("node", "command", "device", "detail"),
+    [
+        ("sub", "iptables -A INPUT -p udp -m comment --comment 'a b' -j DROP", "sub", "-A INPUT -p udp"),
+        ("sub", NFT, "sub", "udp dport 5000 drop"),
+        ("sub", "iptables-legacy -A INPUT -p igmp -j DROP", "sw1", "-p igmp"),
+        ("pub", "iptables -A OUTPUT -d 224.0.0.0/4 -j DROP", "pub", "-A OUTPUT"),
+        ("sub", "sysctl net.ipv4.conf.all.rp_filter=1; ip route add blackhole 10.77.0.1", "sub", "rp_filter"),
+    ],
+    ids=["iptables", "nft", "queries", "sender", "rp_filter"],
+)
+def test_a_filter_that_a_program_installs_is_named(opened, node, command, device, detail):
+    with opened(FLAT) as lab:
+        start(lab, "sub", RECEIVE)
+        lab.nodes[node].run("sh", "-ec", f"PATH=$PATH:/usr/sbin; {command}")
+        start(lab, "pub", "send --period 10")
+        lab.sleep(400)
+    assert_loss(lab, device, detail)
+
+
+def test_a_paused_receiver_is_named_until_it_resumes(opened):
+    with opened(FLAT) as lab:
+        receiver = start(lab, "sub", RECEIVE)
+        start(lab, "pub", "send")
+        receiver.pause()
+        lab.sleep(5)
+        assert "paused" in lab.describe().partition("STOP  sub")[2]
+        receiver.resume()
+        lab.sleep(2)
+    assert not stored_losses(lab)
+
+
+def test_a_late_join_is_named_after_both_programs_have_exited(opened):
+    with opened(FLAT) as lab:
+        start(lab, "pub", "send --count 3")
+        receiver = start(lab, "sub", f"{RECEIVE} --delay 5")
+        lab.sleep(5)
+        receiver.stop()
+    assert_loss(lab, "sub", "until 5.")
+
+
+def test_a_sender_without_carrier_is_named(opened):
+    with opened(FLAT) as lab:
+        start(lab, "sub", RECEIVE)
+        start(lab, "pub", "send")
+        lab.sleep(5)
+        lab.do(link_down="pub")
+        lab.sleep(10)
+    assert_loss(lab, "pub", "down")
+
+
+def test_an_unknown_cause_names_the_last_place(opened):
+    with opened(ROUTED) as lab:
+        lab.routers["r1"].run("sh", "-c", "PATH=$PATH:/usr/sbin; tc qdisc add dev eth1 root netem loss 100%")
+        start(lab, "sub", RECEIVE)
+        start(lab, "pub", "send")
+        lab.sleep(10)
+    (loss,) = stored_losses(lab)
+    assert loss.stopped_at is None
+    assert "r1 on eth0" in loss.summary
+
+
+@pytest.mark.parametrize(
+    ("network", "options"),
+    [(ROUTED, "--sizes 8 4000"), (IPV6, f"{MDNS6} --sizes 3000")],
+    ids=["routed", "IPv6"],
+)
+def test_a_healthy_feed_has_no_loss_at_any_stage(opened, network, options):
+    with opened(network) as lab:
+        start(lab, "pub", f"send join {options}")
+        lab.sleep(3.5)
+        receiver = start(lab, "sub", f"{RECEIVE} {options}")
+        for _ in range(4):
+            assert "multicast loss" not in lab.describe()
+            receiver.wait_for("got", within=5)
+        receiver.stop()
+        lab.sleep(10)
+    assert not stored_losses(lab)
+
+
+@pytest.mark.parametrize("backend", [pytest.param("netns", marks=pytest.mark.quick), "virtual"])
+def test_flows_agree_with_the_program_and_a_live_capture(opened, backend):
+    with opened(FLAT, backend, pcap=["sw1:p1"]) as lab:
+        pub, sub = lab.nodes.values()
+        with pytest.raises(LabError):
+            sub.multicast()
+        receiver = start(lab, "sub", RECEIVE)
+        lab.wait_until(lambda: lab.tables("sw1").groups, within=20, every=0.05)
+        start(lab, "pub", "send --count 5 --period 0 --sizes 100 --ttl 3").wait(within=20)
+        lab.wait_until(lambda: len(receiver.lines("got")) == 5, within=20, every=0.05)
+        assert sub.multicast().joined == {"239.1.2.3": ["eth0"]}
+        assert not sub.multicast().sent
+        for (flow,) in (pub.multicast().sent, sub.multicast().arrived):
+            assert (flow.interface, flow.source, flow.group) == ("eth0", str(pub.address), "239.1.2.3")
+            assert (flow.port, flow.ttl, flow.size, flow.count) == (5000, 3, 100, 5)
+        with (lab.folder / "sw1-p1.pcap").open("rb") as file:
+            assert sum(len(record.frame) == 142 for record in pcap.read(file)) == 5
+
+
+def test_a_burst_larger_than_the_ring_is_counted_in_one_record(opened):
+    with opened(FLAT) as lab:
+        start(lab, "pub", "send --count 9000 --period 0 --sizes 200").wait(within=20)
+        assert lab.nodes["pub"].multicast().sent[0].count == 9000
+    assert (lab.folder / "run.jsonl").read_text().count('"t":"flow"') == 1
+
+
+def test_flows_continue_after_a_node_has_booted_again(opened):
+    with opened(FLAT) as lab:
+        for _ in range(2):
+            start(lab, "pub", "send --count 2").wait(within=20)
+            lab.do(crash="pub")
+            lab.sleep(1)
+            lab.do(boot="pub")
+            lab.sleep(2)
+        assert lab.nodes["pub"].multicast().sent[0].count == 4
+
+
+@pytest.mark.usefixtures("kernel", "opened")
+def test_a_scenario_names_the_cause_and_stores_the_flows(tmp_path):
+    file = tmp_path / "b.scenario.yaml"
+    file.write_text(f"""\
+scenario: An outage
+duration: 60s
+network: {{{NARROW}}}
+programs:
+  sender: {{on: pub, run: [{sys.executable}, -IS, feed.py, send]}}
+  receiver: {{on: sub, run: [{sys.executable}, -IS, feed.py, bind, join, read]}}
+timeline: [{{at: 20s, partition: sub}}, {{at: 40s, heal: all}}]
+expect: [{{prints: receiver, line: got, from: 25s, until: 35s}}]
+""")
+    outcome = run_scenario(file, backend="virtual", folder=tmp_path, allow_programs=True)
+    before, during, after = (explain(outcome.folder, "pub", "sub", at=at) for at in (10, 35, 60))
+    assert (before.delivered, during.delivered, after.delivered) == (True, False, True)
+    assert "partition" in during.summary
+    assert outcome.verdicts[0].cause == during.summary
+    with pytest.raises(ArgumentError):
+        explain(outcome.folder, "sub", "pub")
