@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from multicast_harness._internal.changes.change_check.line_diff import SettingChange, changed_settings
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.vlan_ranges import format_ranges
-from multicast_harness._internal.text import abbreviate, join_names
+from multicast_harness._internal.text import abbreviate, count, join_names
 from .steps import StepAction, StepTransition
 from .switch_settings import VERBS, changed_ports, moving_lines, port_changes, quote_in_context
 
-_MAX_NAMED = 2
+_MAX_PORTS = 2
+_MAX_LENGTH = 80
 
 
 def step_title(transition: StepTransition) -> str:
@@ -27,7 +28,11 @@ def step_title(transition: StepTransition) -> str:
         changes += _switch_changes(before.switches[name], after.switches[name])
     elif action is StepAction.NETWORK and name in before.hosts:
         changes += _host_changes(before.hosts[name], after.hosts[name])
-    return f"{name}: {abbreviate(list(dict.fromkeys(changes)), _MAX_NAMED)}" if changes else step.text
+    shown = list(changes)
+    while len(shown) > 1 and len("; ".join(shown)) > _MAX_LENGTH:
+        shown.pop()
+    more = f" (and {count(len(changes) - len(shown), 'more change')})" if shown != changes else ""
+    return f"{name}: {'; '.join(shown)}{more}" if changes else step.text
 
 
 def _switch_changes(old: Switch, new: Switch) -> Iterator[str]:
@@ -40,15 +45,15 @@ def _switch_changes(old: Switch, new: Switch) -> Iterator[str]:
     lines = list(moving_lines(old, new))
     ports_by_change: dict[str, list[str]] = {}
     for name in changed_ports(old, new):
-        is_configured = any(name in subjects for _, subjects in lines)
-        if is_configured and (change := join_names(port_changes(old.port(name), new.port(name)))):
+        phrases = port_changes(old.port(name), new.port(name))
+        if old.port(name).lag != new.port(name).lag:
+            phrases = phrases[-1:]  # The VLANs and the MTU only move between the port and its LAG.
+        if phrases and any(name in subjects for _, subjects in lines):
             described.add(name)
-            ports_by_change.setdefault(change, []).append(name)
+            ports_by_change.setdefault(join_names(phrases), []).append(name)
     for change, names in ports_by_change.items():
-        yield f"{change} on {abbreviate(names, _MAX_NAMED)}"
-    for line, subjects in lines:
-        if described.isdisjoint(subjects):
-            yield _quote(line.change)
+        yield f"{change} on {abbreviate(names, _MAX_PORTS)}"
+    yield from _quote(line.change for line, subjects in lines if described.isdisjoint(subjects))
 
 
 def _host_changes(old: Host, new: Host) -> list[str]:
@@ -56,8 +61,11 @@ def _host_changes(old: Host, new: Host) -> list[str]:
     changes = [f"assign {own.value} to {own.interface}" for own in new.addresses if own not in old.addresses]
     if changes or old.configuration is None or new.configuration is None:
         return changes
-    return [_quote(change) for change in changed_settings(old.configuration, new.configuration)]
+    return _quote(changed_settings(old.configuration, new.configuration))
 
 
-def _quote(change: SettingChange) -> str:
-    return f'{VERBS[change.kind].lower()} "{quote_in_context(change)}"'
+def _quote(changes: Iterable[SettingChange]) -> list[str]:
+    """Quote each changed line once, beginning with the added lines."""
+    ordered = sorted(changes, key=lambda change: change.kind != "added")
+    phrases = (f'{VERBS[change.kind].lower()} "{quote_in_context(change)}"' for change in ordered)
+    return list(dict.fromkeys(phrases))
