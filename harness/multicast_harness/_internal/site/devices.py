@@ -15,6 +15,8 @@ from .cluster import ClusterConfig
 from .host_settings.tools import Tooling
 from .hosts import HostInterface, HostNetwork, HostRoute
 from .scripts.kernel_commands import KernelCommand
+from .switch_settings.features import FeatureScopes
+from .switch_settings.routing import Routing
 from .tree_settings import INHERITED, TreeSettings
 
 
@@ -451,6 +453,10 @@ class Device(Groups):
     """
     mlag_domain: str = ""
     """The identifier that the two switches of an MLAG, vPC, VLT or VSX pair share."""
+    monitors_mlag_peer: bool = field(default=False, compare=False, repr=False)
+    """Whether the switch may exchange keepalives with an MLAG peer outside their peer link."""
+    routing: Routing = field(default_factory=Routing, compare=False, repr=False)
+    scopes: FeatureScopes = field(default_factory=FeatureScopes, compare=False, repr=False)
     tree: TreeSettings = INHERITED
     vlan_trees: dict[int, TreeSettings] = field(default_factory=dict)
     """The spanning tree settings of single VLANs, which override ``tree``."""

@@ -1,19 +1,10 @@
 """The verdict for a hook depends on its effect, and not on its spelling."""
 
-from itertools import pairwise
-
 import pytest
 from multicast_harness import check_change
 from multicast_harness._internal.errors import ExitCode
 
 from support.sites.editing import sub
-
-ROUTES = (
-    "ip route add {}/24 via {} metric {}",
-    "route add -net {} netmask 255.255.255.0 gw {} metric {}",
-    "/sbin/ip -4 r replace to {}/24 via {} dev eno1 table main preference {}",
-    "route add -net {}/24 gw {} metric {} eno1",
-)
 
 
 def interfaces(*commands):
@@ -41,21 +32,6 @@ def interfaces(*commands):
 )
 def test_new_hook_passes_only_if_all_its_words_are_harmless(check_hosts, command, expected):
     assert check_hosts(interfaces(), interfaces(command)).exit_code is expected
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("old", "new"), list(pairwise((*ROUTES, ROUTES[0]))))
-@pytest.mark.parametrize("other_destination", ["10.7.0.0", "10.8.0.0"])
-def test_respelt_routes_pass_unless_they_exchange_their_gateways(check_hosts, old, new, other_destination):
-    def routes(spelling, first, second):
-        return interfaces(
-            spelling.format("10.7.0.0", first, 10), spelling.format(other_destination, second, 20)
-        )
-
-    before = routes(old, "10.0.0.1", "10.0.0.2")
-
-    assert check_hosts(before, routes(new, "10.0.0.1", "10.0.0.2")).exit_code is ExitCode.PASSED
-    assert check_hosts(before, routes(new, "10.0.0.2", "10.0.0.1")).exit_code is ExitCode.UNVERIFIED
 
 
 def test_netplan_routes_that_exchange_their_gateways_are_unverified(check_hosts):

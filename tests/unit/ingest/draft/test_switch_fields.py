@@ -185,6 +185,7 @@ NOT_DRAFTED = {
         **dict.fromkeys(
             ("vlan_filters", "rule_sources", "rejected", "other_routes"), "only the needs use it"
         ),
+        **dict.fromkeys(("monitors_mlag_peer", "routing", "scopes"), "only check-change uses it"),
         "stack_members": "a stack is one switch",
         "management": "tested with the selection of the VLAN",
         "lines": "label",

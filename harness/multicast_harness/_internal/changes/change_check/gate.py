@@ -438,6 +438,7 @@ class ChangeCheck:
             hosts=site.hosts,
             cables=discover_links(site.devices, site.evidence.neighbours, addresses),
             cluster=cluster_draft,
+            config=site.cluster,
             cluster_uses_multicast=not self._unicast_transport,
             only_vlan=self._vlan,
         )

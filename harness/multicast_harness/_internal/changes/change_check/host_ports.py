@@ -15,7 +15,6 @@ from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.port_trees import longest_root_delay_s, port_tree, trunk_trees
 from .inventory import Inventory
 from .switches.fabric import AttachedPort, End
-from .switches.spanning_tree import statements
 
 _OTHER_VLANS = re.compile(r"vlan|dot1q|qinq|encapsulation|service instance|[gm]vrp", re.IGNORECASE)
 """Matches the unstored statements with which a port may carry VLANs that are not in its VLAN list."""
@@ -180,7 +179,7 @@ def _may_carry_unlisted_vlans(switch: Configuration, port: str) -> bool:
     for vlan_interface in switch.device.vlan_ifs.values():
         if vlan_interface.over == port:
             return True
-    for clause, subjects in statements(switch):
+    for clause, subjects in switch.ledger.unstored_statements():
         if port in subjects and _OTHER_VLANS.search(clause.text):
             return True
     return False

@@ -18,16 +18,13 @@ from multicast_harness._internal.ingest.draft.cables import mlag_peers
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.port_usage import Interface, interfaces
 from multicast_harness._internal.site.cabling import Cabling
+from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.descriptions import SPARE, contains_name
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.neighbours import DiscoveredLinks
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
 
-_OTHER_NETWORKS = re.compile(r"^[ \t]*device\s*\{|ring[1-7]_addr", re.MULTILINE)
-"""Matches a quorum device or an additional link in corosync.conf, either of which may use another network."""
-_KEEPALIVE = re.compile(r"keep-?alive|heartbeat|back-?up[ -]|dual-active|liveness|\bmad\b", re.IGNORECASE)
-"""Matches the statements with which MLAG peers detect each other when their peer link fails."""
 _PARKING_VLAN = re.compile(
     r"(?:vlan\d*[_-]?)?(?:unused|spare|parking(?:[_-]?lot)?|black[_-]?hole|disabled)(?:[_-]?(?:ports?|vlan))?",
     re.IGNORECASE,
@@ -69,6 +66,7 @@ class Inventory:
     hosts: Sequence[Configuration]
     cables: DiscoveredLinks
     cluster: Draft
+    config: ClusterConfig | None
     cluster_uses_multicast: bool
     only_vlan: int | None = None
     card_ports: frozenset[tuple[str, str]] = frozenset()
@@ -331,18 +329,22 @@ class Inventory:
     @cached_property
     def is_routed_without_overlay(self) -> bool:
         """Whether cluster traffic may depend on other routes than those between VXLAN tunnel endpoints."""
-        if any(map(_filters_bridged_traffic, self.switches.values())):
+        if any(switch.device.routing.filters_bridged_traffic for switch in self.switches.values()):
             return True
         if self.is_on_link:
             return False
+        # A quorum device or an additional link may use another network.
+        if self.config is not None:
+            has_other_link = any(dict(node.addresses).keys() - {0} for node in self.config.nodes)
+            if has_other_link or self.config.quorum.device:
+                return True
         # The node list has no prefix lengths, so addresses in different /24 networks count as routed.
         subnets = set()
         for node in self.cluster.nodes:
             if node.address and not node.has_made_up_address:
                 first_three_octets, _, _ = node.address.rpartition(".")
                 subnets.add(first_three_octets)
-        config_text = self.cluster.cluster
-        return len(subnets) > 1 or _OTHER_NETWORKS.search(config_text) is not None
+        return len(subnets) > 1
 
     @cached_property
     def host_addresses(self) -> frozenset[str]:
@@ -420,13 +422,6 @@ def has_overlay(switch: Configuration) -> bool:
     return any(switch.ledger.topic(line) is AssumptionTopic.VXLAN for line in switch.ledger.lines)
 
 
-def _filters_bridged_traffic(switch: Configuration) -> bool:
-    """Return whether RouterOS passes the traffic within a VLAN through its IP firewall."""
-    if not switch.device.bridges:
-        return False
-    return any("use-ip-firewall=yes" in line.text for line in switch.ledger.lines)
-
-
 def _has_address(device: Device, port: str) -> bool:
     """Return whether a routed port or one of its subinterfaces has an address."""
     for interface in device.routed.values():
@@ -444,18 +439,6 @@ def _addresses(device: Device) -> list[str]:
             addresses += interface.addresses
     addresses += [bridge.address for bridge in device.bridges.values()]
     return [address for address in addresses if address[:1].isdigit()]
-
-
-def monitors_mlag_peer(switch: Configuration) -> bool:
-    """Return whether a switch may exchange keepalives with an MLAG peer outside their peer link."""
-    if not is_multi_chassis(switch.device):
-        return False
-    return any(_KEEPALIVE.search(line.text) for line in switch.ledger.lines)
-
-
-def is_multi_chassis(device: Device) -> bool:
-    """Whether a switch is one half of an MLAG pair, whose settings must match those of its peer."""
-    return any(port.settings.get("multi_chassis") for port in (*device.lags.values(), *device.ports.values()))
 
 
 def names_any(description: str, names: Collection[str]) -> bool:

@@ -15,6 +15,7 @@ from functools import partial
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage, LineStatus
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
+from multicast_harness._internal.ingest.configs.base.notes import CORRECTIONS, NoteCode
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.draft.redaction import redacted_lines
@@ -76,6 +77,7 @@ class ConfigSetting:
     """Whether the device model contains the whole effect of the setting."""
     impact: Impact
     note: str
+    code: NoteCode | None = None
     subjects: tuple[str, ...]
     port: str = ""
     """The interface of an unstored setting in an interface block.
@@ -109,16 +111,19 @@ class SettingChange:
     def unverified(self, reason: str = "") -> Unverified:
         """Report this change as not evaluated.
 
-        The reason defaults to the parser's note on the changed line.
+        The reason defaults to the parser's note on the changed line, which may also imply a remedy.
         """
         setting = self.setting
-        return Unverified(
+        finding = Unverified(
             file=setting.file,
             line=setting.line.number,
             change=self.kind,
             text=self.text,
             reason=reason or setting.note or "the line was not understood",
         )
+        if self.kind == "added" and not reason and setting.code in CORRECTIONS:
+            return EndangeredNeed.instead_of(finding, CORRECTIONS[setting.code])
+        return finding
 
 
 def changed_settings(
@@ -212,6 +217,7 @@ def _settings(configuration: Configuration, outputs: Collection[int]) -> Iterato
             is_used=is_used,
             impact=ledger.impact(line) if is_switch else ledger.change_impact(line),
             note=note,
+            code=ledger.note_code(line),
         )
         unstored = ledger.unstored(line)
         if not clauses:

@@ -43,6 +43,10 @@ class CablingQuestion(Unverified):
         return kind(file=source, reason=doubt.reason, remedy=doubt.remedy, code=doubt.code, needs_input=True)
 
 
+class UncertainGuestVlans(Unverified):
+    """A doubt about the need that every node carries the VLANs of the guests."""
+
+
 class _UnknownCard(CablingQuestion, EndangeredNeed):
     """A question about a card that replaces a working one, which only the cabling can answer."""
 
@@ -295,10 +299,11 @@ class NeedsCheck:
                 if doubt is not None:
                     continue
                 reason += ", if the guessed cabling is correct"
+            kind = UncertainGuestVlans if change.latest.name == GUEST_VLANS else Unverified
             if change.latest.remedy:
-                yield Unverified(file="", reason=reason, remedy=change.latest.remedy, needs_input=True)
+                yield kind(file="", reason=reason, remedy=change.latest.remedy, needs_input=True)
             else:
-                yield Unverified(file=self.source, reason=reason, code=change.latest.doubt)
+                yield kind(file=self.source, reason=reason, code=change.latest.doubt)
 
     def listed_faults(self) -> Iterator[Assumption]:
         """Yield an assumption for each fault that remains, although the cluster must be healthy."""

@@ -27,8 +27,8 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import Device, Port, Vlan
 from multicast_harness._internal.site.neighbours import Neighbour, discover_links
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
 from .pairing import DevicePair
-from .switches.spanning_tree import guarded_ports, silent_scopes
 
 _LISTS_ALL_PORTS = frozenset({"junos", "junos-els", "routeros"})
 """The platforms on which a port forwards nothing unless the configuration mentions it."""
@@ -330,10 +330,10 @@ def _trips_bpdu_guard(pair: DevicePair, port: str, neighbour: DevicePair) -> boo
     port_and_lag = {port}
     if port in pair.new.device.ports:
         port_and_lag.add(pair.new.device.ports[port].lag)
-    newly_guarded = guarded_ports(pair.new) - guarded_ports(pair.old)
+    newly_guarded = pair.new.device.scopes.bpdu_guards - pair.old.device.scopes.bpdu_guards - {WHOLE_SWITCH}
     if port_and_lag.isdisjoint(newly_guarded):
         return False
-    return not silent_scopes(neighbour.new)
+    return not neighbour.new.device.scopes.silent_ports
 
 
 def _deleted_vlans(pair: DevicePair) -> list[int]:

@@ -7,15 +7,14 @@ from dataclasses import dataclass, replace
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.ingest.configs.base.classify import REFERENCED_OBJECT
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Selector
 from multicast_harness._internal.ingest.configs.base.line_scope import LineScope, line_scope
+from multicast_harness._internal.ingest.configs.base.notes import NoteCode
 from multicast_harness._internal.ingest.configs.base.setting_effects.failures import AGGRESSIVE_UDLD
 from multicast_harness._internal.ingest.configs.base.setting_effects.filters import ACCESS_MAP, MLAG
 from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.configs.linux import option_effects
 from multicast_harness._internal.ingest.configs.read import Configuration
-from multicast_harness._internal.ingest.configs.switches.junos_groups import PARTIAL_WILDCARD
 from multicast_harness._internal.ingest.draft.hosts.settings import filtering_settings
 from multicast_harness._internal.ingest.draft.hosts.unparsed_lines import unparsed_lines
 from multicast_harness._internal.ingest.draft.progress import quote
@@ -126,12 +125,13 @@ def _switch_lines(
     configuration = switch.configuration
     device, ledger = configuration.device, configuration.ledger
     for assumption in (*assumptions, *_routed_filters(configuration, assumptions)):
-        if assumption.code not in _SELECTORS or assumption.reason == PARTIAL_WILDCARD:
+        line = Line(number=assumption.line, text="")
+        if assumption.code not in _SELECTORS or ledger.note_code(line) is NoteCode.PARTIAL_WILDCARD:
             continue
         if assumption.parameter("subject") == "trunk-like":
             continue
-        scope = line_scope(device, ledger, Line(number=assumption.line, text=""))
-        if assumption.reason == REFERENCED_OBJECT or scope.rule is ACCESS_MAP:
+        scope = line_scope(device, ledger, line)
+        if ledger.note_code(line) is NoteCode.REFERENCED_OBJECT or scope.rule is ACCESS_MAP:
             continue  # The line that applies a list, a map or a policy stands for its definition.
         if scope.rule is MLAG and is_paired:
             continue  # The model has the pair, and the other settings of its domain drop no traffic.

@@ -19,6 +19,7 @@ from ..change_check.acceptance import Doubt, acceptance_key, selector
 from ..change_check.blame import Culprit
 from ..change_check.check_result import CheckResult
 from ..change_check.line_diff import Unverified
+from ..change_check.needs_check import UncertainGuestVlans
 from ..change_check.report import ChangeReport
 from ..needs.end_state.guest_vlans import GUEST_VLANS
 from .planner import Check, Planner, Snapshot, switch_files
@@ -204,11 +205,10 @@ def _without_guest_vlans(result: CheckResult) -> CheckResult:
     if result.needs is None:
         return result
     changes = [change for change in result.needs.changes if change.latest.name != GUEST_VLANS]
-    omitted = {str(change) for change in result.needs.changes if change not in changes}
     return replace(
         result,
         needs=replace(result.needs, changes=tuple(changes)),
-        unverified=tuple(doubt for doubt in result.unverified if doubt.reason not in omitted),
+        unverified=tuple(doubt for doubt in result.unverified if not isinstance(doubt, UncertainGuestVlans)),
     )
 
 

@@ -35,9 +35,9 @@ from ..outputs.switching.switch_time import parse_change_time
 from .base.line_coverage import LineStatus
 from .base.line_rules import Selector
 from .base.line_scope import line_scope
+from .base.notes import NoteCode
 from .base.setting_effects.filters import RATE_LIMIT
 from .host_facts import cluster_facts, host_facts
-from .linux.decisions import UNKNOWN_ZONE
 from .linux.ifupdown import INCLUDES_FILES, INCLUDES_STOCK_FOLDER
 from .read import Configuration
 
@@ -50,7 +50,7 @@ _MAX_VLANS = 64
 _CONDITIONAL_GAPS = {
     INCLUDES_FILES: GapKind.IF_STATE_UNKNOWN,
     INCLUDES_STOCK_FOLDER: GapKind.IF_STATE_UNKNOWN,
-    UNKNOWN_ZONE: GapKind.IF_ZONES_UNKNOWN,
+    NoteCode.UNKNOWN_ZONE: GapKind.IF_ZONES_UNKNOWN,
 }
 _SELECTIONS = {
     Selector.SENDER: Selection.SENDER,
@@ -122,7 +122,9 @@ def merge_configurations(
                 at = Place(source=reading.source, line=line.number)
                 # A note may quote a value from its line.
                 reason = note if note and redact_lines([line.text]) == [line.text] else NOT_UNDERSTOOD
-                kind = _CONDITIONAL_GAPS.get(note, GapKind.NOT_UNDERSTOOD)
+                kind = _CONDITIONAL_GAPS.get(
+                    configuration.ledger.note_code(parsed) or note, GapKind.NOT_UNDERSTOOD
+                )
                 setting = _switch_setting(configuration, parsed) if configuration.platform.profile else None
                 gaps.append(Gap(kind=kind, reason=reason, at=at, setting=setting))
         gaps += _shut_interfaces(configuration, lines)

@@ -16,7 +16,9 @@ from ..outputs.base.text import Line, numbered_lines, parse_prompt
 from .base.classify import classify
 from .base.line_coverage import LineCoverage, LineStatus
 from .base.platform import CONCLUSIVE_WEIGHT, Platform, without_numbers
+from .feature_scopes import read_feature_scopes
 from .linux import hosts
+from .routing import read_routing
 from .switches import (
     aos_cx,
     cisco,
@@ -229,6 +231,8 @@ def _read_as(found: Platform, lines: Sequence[Line], source: str, network_tool: 
         index.mark_claimed()
         classify(ledger)
         index.mark_definitions()
+        read_routing(device, ledger)
+        read_feature_scopes(device, ledger)
     device.host = device.host or _prompted(lines)
     for lag in device.lags.values():
         members = (device.ports[name].description for name in lag.members if name in device.ports)

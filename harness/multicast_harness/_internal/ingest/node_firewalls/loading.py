@@ -18,7 +18,6 @@ from multicast_harness._internal.site.linux_commands import LinuxCommand, check_
 from ..configs.linux.compiled_rules import CHAINS, FILTER_TABLE, TOOLS, CompiledFirewall
 from .files import NFT
 
-HIDDEN_PAYLOAD = "its payload pattern may be a secret"
 _NFT = LinuxCommand(("nft", "-f", "-"))
 _IPSET = LinuxCommand(("ipset", "-exist", "restore"))
 _SET_NAME = re.compile(r"[\w.:-]{1,31}", re.ASCII)
@@ -112,11 +111,10 @@ class _Writer:
         self._sets: dict[str, list[str]] = {}
         self._omissions: list[Assumption] = []
 
-    def _omit(self, file: str, line: int, reason: str) -> None:
+    def _omit(self, file: str, line: int, reason: str, subject: str = "") -> None:
         reason = f"the lab does not have this rule, because {reason}"
-        self._omissions.append(
-            AssumptionCode.STATE_NOT_RESTORED.assumption(file=file, line=line, reason=reason)
-        )
+        omission = AssumptionCode.STATE_NOT_RESTORED.assumption(file=file, line=line, reason=reason)
+        self._omissions.append(omission.with_parameters(subject=subject) if subject else omission)
 
     def add_set(self, name: str, entries: Sequence[str], *, is_ipv6: bool) -> None:
         """Add a set of addresses. Other sets are omitted, together with the rules that use them."""
@@ -147,7 +145,7 @@ class _Writer:
             is_remark = rule.text.lstrip().startswith("#")
             text = "" if is_remark else redact_rules(rewrite_for_lab(program, rule.text))
             if has_hidden_payload(text):
-                self._omit(table.source, rule.line, HIDDEN_PAYLOAD)
+                self._omit(table.source, rule.line, "its payload pattern may be a secret", subject="payload")
             elif set(_MATCH_SET.findall(text)) - self._sets.keys():
                 self._omit(table.source, rule.line, "the members of its IP set are unknown")
             elif re.search(r"\bxt (?:match|target) ", text) or rule.text.startswith("# unsupported"):

@@ -21,7 +21,6 @@ from multicast_harness._internal.engine.netns.hosts.commands import find_tool, h
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.events import Event, Progress
 from multicast_harness._internal.errors import HarnessError, HostError
-from multicast_harness._internal.ingest.node_firewalls.loading import HIDDEN_PAYLOAD
 from multicast_harness._internal.replica.budget import Budget
 from multicast_harness._internal.replica.lab_corosync import LabCorosync
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
@@ -340,7 +339,7 @@ def _payload_rules(trial: ProcedureTrial) -> list[Assumption]:
             if firewall:
                 omissions += firewall.lab_rules.omissions
     distinct_omissions = dict.fromkeys(omissions)
-    return [entry for entry in distinct_omissions if entry.reason.endswith(HIDDEN_PAYLOAD)]
+    return [entry for entry in distinct_omissions if entry.parameter("subject") == "payload"]
 
 
 def _doubts(trial: ProcedureTrial) -> Iterator[str]:

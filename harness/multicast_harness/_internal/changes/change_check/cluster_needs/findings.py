@@ -17,9 +17,8 @@ from multicast_harness._internal.changes.needs.end_state.results import gateway_
 from multicast_harness._internal.changes.needs.end_state.subnets import configured_nodes
 from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
-from multicast_harness._internal.ingest.configs.base.likely_mistakes import correction_for
 from multicast_harness._internal.ingest.load import Site
-from ..line_diff import EndangeredNeed, FaultyLine, SettingChange, ToolDependence, Unverified
+from ..line_diff import FaultyLine, SettingChange, ToolDependence, Unverified
 from ..losses import ReplacedGateway
 from ..needs_check import CheckScope, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
@@ -171,17 +170,10 @@ def _revise_mtu_races(change: CheckedChange) -> Iterator[Revision]:
             yield Revision(race, replace(race, reason=reason).out_of_scope())
 
 
-def _revise_advice(change: CheckedChange) -> Iterator[Revision]:
-    """Advise one acceptance for a new gateway, and the correction of a line that is probably a mistake."""
+def _revise_gateways(change: CheckedChange) -> Iterator[Revision]:
     for finding in change.findings:
         if isinstance(finding, ReplacedGateway):
             yield Revision(finding, _with_gateway_code(finding, change.needs))
-        elif (
-            type(finding) is Unverified
-            and finding.change == "added"
-            and (remedy := correction_for(finding.reason))
-        ):
-            yield Revision(finding, EndangeredNeed.instead_of(finding, remedy))
 
 
 def _with_gateway_code(finding: ReplacedGateway, needs: NeedsCheck) -> Finding:
@@ -205,7 +197,7 @@ CHECKS = (
     _Check(_EVERY_STATE, _deliberate_changes),
     _Check(_EVERY_STATE, _revise_port_security),
     _Check(_EVERY_STATE, _revise_mtu_races),
-    _Check(_EVERY_STATE, _revise_advice),
+    _Check(_EVERY_STATE, _revise_gateways),
     # No step of a rehearsal installs the files that these two checks evaluate, so they remain doubts there.
     _Check(_END_STATE, lambda change: revise_files(change.findings, change.needs, *change.sites), _ORDER),
     _Check(_END_STATE, lambda change: revise_migration(change.findings, change.needs, change.sites), _ORDER),

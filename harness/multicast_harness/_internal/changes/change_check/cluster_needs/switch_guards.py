@@ -28,7 +28,6 @@ from multicast_harness._internal.site.access_lists import denies
 from multicast_harness._internal.site.devices import VlanFilter
 from ..needs_check import NeedsCheck
 from ..rejections import Rejection
-from ..switches.spanning_tree import guarded_ports, silent_scopes
 
 _TITLE = "Filters of the switches"
 _Fault = tuple[Hashable, Rejection]
@@ -108,7 +107,7 @@ def _guarded_bridges(assessment: Assessment) -> Iterator[_Fault]:
             continue
         switch = state.switches[cable.switch]
         port = switch.group(cable.port)
-        if port.name in guarded_ports(switch.configuration) - silent_scopes(switch.configuration):
+        if port.name in switch.device.scopes.bpdu_guards - switch.device.scopes.silent_ports:
             reason = f"BPDU guard disables {port.name} on {switch.name}, as a bridge of {card.host} runs STP"
             yield card, _fault(switch, port.line("port"), reason)
 

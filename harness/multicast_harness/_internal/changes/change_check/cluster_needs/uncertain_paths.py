@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Network
 
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.end_state.results import gateway_need
@@ -18,13 +18,13 @@ from multicast_harness._internal.changes.needs.packets import (
     reply_to,
 )
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.ingest.configs.policy_routes import policy_next_hops
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.protocols.firewall.packet import Packet
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.switch_settings.routing import Destination
 from ..line_diff import EndangeredNeed
 from ..needs_check import NeedsCheck
-from ..switches.routes import Destination, StaticRoutes
+from ..switches.routes import StaticRoutes
 from .host_services import service_queries
 from .storage_servers import storage_connections
 
@@ -62,10 +62,8 @@ class UncertainPaths:
         self._old, self._new = old, new
         self._routes: dict[str, StaticRoutes] = {}
         """The routes of the switches whose configuration changes."""
-        self._policy_hops: dict[str, set[IPv4Address]] = {}
         for name, switch in new.switches.items():
             ledger = switch.configuration.ledger
-            self._policy_hops[name] = policy_next_hops(ledger)
             if name in old.switches and old.switches[name].configuration.ledger.lines != ledger.lines:
                 self._routes[name] = StaticRoutes(switch.configuration)
 
@@ -91,8 +89,9 @@ class UncertainPaths:
                 yield name
 
     def _has_policy(self, name: str, request: Packet) -> bool:
-        router = self._new.switches[name].forwarding.get(request.version)
-        return bool(router.policy_interfaces(request) if router else self._policy_hops[name])
+        switch = self._new.switches[name]
+        router = switch.forwarding.get(request.version)
+        return bool(router.policy_interfaces(request) if router else switch.device.routing.policy_hops)
 
     def _denies_more(self, name: str, request: Packet, *, is_gateway: bool) -> bool:
         """Return whether the list of a VLAN interface towards either end begins to deny a connection."""
@@ -112,7 +111,7 @@ class UncertainPaths:
     def _vlans_to(self, name: str, address: Address) -> set[int]:
         """Return the VLANs through which a switch may reach an address. 0 stands for any other interface."""
         routes, vlans = self._routes[name], self._vlans_with(name, address)
-        hops = set(self._policy_hops[name])
+        hops = set(self._new.switches[name].device.routing.policy_hops)
         if not vlans:
             for table in {destination.table for destination in routes.next_hops}:
                 hops |= routes.lookup(Destination(table, IPv4Network(address)))

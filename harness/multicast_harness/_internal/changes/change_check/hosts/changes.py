@@ -13,7 +13,7 @@ from multicast_harness._internal.changes.needs.evidence import current_card_name
 from multicast_harness._internal.changes.needs.running_state import recorded_interfaces, unplugged_cards
 from multicast_harness._internal.ingest.bundles.file_sets import INCLUDE, NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect, Impact, Rule
-from multicast_harness._internal.ingest.configs.linux.decisions import MISSING_PREFIX
+from multicast_harness._internal.ingest.configs.base.notes import NoteCode
 from multicast_harness._internal.ingest.configs.linux.links import vlan_list
 from multicast_harness._internal.ingest.configs.linux.option_effects import rule_for
 from multicast_harness._internal.ingest.configs.linux.static_routes import sets_only_gateway
@@ -309,7 +309,7 @@ class _HostChange:
 
     def _removes_recorded_address(self, change: SettingChange, site: Surroundings) -> bool:
         """Return whether a removed line lacks a prefix length, but an archive confirms the compared state."""
-        if change.kind != "removed" or change.unverified("").reason != MISSING_PREFIX:
+        if change.kind != "removed" or change.setting.code is not NoteCode.MISSING_PREFIX:
             return False
         for name in change.setting.subjects:
             interface = self._pair.old.device.network.interfaces.get(name)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
+from multicast_harness._internal.ingest.configs.base.notes import NoteCode
 from multicast_harness._internal.ingest.configs.linux.firewalld import compile_firewalld
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
 from multicast_harness._internal.ingest.configs.read import Configuration
@@ -71,7 +71,7 @@ def _compare_folders(
 
 def is_compared_zone(change: SettingChange, pair: DevicePair, new: Site) -> bool:
     """Return whether a changed line selects a zone whose rules are compared, or for an unused interface."""
-    if change.setting.note != UNKNOWN_ZONE:
+    if change.setting.code is not NoteCode.UNKNOWN_ZONE:
         return False
     host = pair.old if change.kind == "removed" else pair.new
     has_zone = any(interface in host.device.zones for interface in change.setting.subjects)

@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-from functools import cached_property
-
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
+from multicast_harness._internal.ingest.configs.base.line_scope import ports_of
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
 from ..line_diff import SettingChange
 from .change import SwitchChange
-from .spanning_tree import WHOLE_SWITCH, ports_of, scopes
 
 
 class BpduGuards:
     """The edge ports, BPDU guards and BPDU filters of a switch after a change."""
 
     def __init__(self, switch: SwitchChange) -> None:
-        self._switch = switch
+        self._switch, self._scopes = switch, switch.new.scopes
 
     def may_block_switch(self, change: SettingChange, effect: Effect) -> bool:
         """Return whether a setting that suits only hosts may now apply to a port that leads to a switch."""
@@ -22,9 +21,9 @@ class BpduGuards:
         ports = ports_of(self._switch.pair.new.device, setting.clause, setting.subjects)
         if effect is Effect.MARKS_EDGE:
             # An edge port is a risk only if a global filter or guard applies to all edge ports.
-            if WHOLE_SWITCH in self._scopes[Effect.FILTERS_BPDUS]:
+            if WHOLE_SWITCH in self._scopes.bpdu_filters:
                 return True
-            if WHOLE_SWITCH not in self._scopes[Effect.BLOCKS_BPDUS]:
+            if WHOLE_SWITCH not in self._scopes.bpdu_guards | self._scopes.root_guards:
                 return False
         elif not ports:
             ports = self._ports_under_global_guard(setting.clause.text)
@@ -36,7 +35,7 @@ class BpduGuards:
         may_list_ports = any(character.isdigit() for character in statement.replace("layer2", ""))
         if may_list_ports:
             return set(self._switch.old_ports)
-        return self._scopes[Effect.MARKS_EDGE]
+        return self._scopes.edge_ports
 
     def may_lead_to_switch(self, name: str) -> bool:
         """Return whether a port is a known link between switches, or a trunk to an unknown device."""
@@ -50,9 +49,3 @@ class BpduGuards:
             return True
         is_trunk = switch.new_lag_or_port(port).mode == "trunk"
         return is_trunk and end not in switch.inventory.node_ports | switch.inventory.card_ports
-
-    @cached_property
-    def _scopes(self) -> dict[Effect, set[str]]:
-        """The edge ports and the ports with a BPDU guard or filter after the change, by effect."""
-        effects = (Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.FILTERS_BPDUS)
-        return {effect: scopes(self._switch.pair.new, effect) for effect in effects}

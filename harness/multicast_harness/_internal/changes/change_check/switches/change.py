@@ -149,6 +149,10 @@ class SwitchChange:
                 removed.append(change)
         return removed
 
+    def version(self, change: SettingChange) -> Device:
+        """Return the version of the switch that contains a changed statement."""
+        return self.old if change.kind == "removed" else self.new
+
     def replacement(self, change: SettingChange) -> SettingChange | None:
         """Return the added version of a statement whose value changes, or None if there is no such pair."""
         versions = self._by_statement[_statement(change)]

@@ -13,6 +13,7 @@ from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
 from ..inventory import Inventory
 from ..line_diff import Unverified
 from ..pairing import DevicePair
@@ -31,7 +32,6 @@ from .reachability import Reachability, Removal
 from .routed_interfaces import is_shared_address, routed_findings
 from .routeros_filters import routeros_firewall_findings
 from .routes import underlay_networks
-from .spanning_tree import WHOLE_SWITCH, silent_scopes
 from .unstored_settings import UnstoredSettings
 from .vpc_consistency import consistency_findings
 
@@ -165,7 +165,7 @@ class SwitchComparison:
         shared_vlans = self._inventory.active_vlans & device_vlans
         if any(vlan_settings(device, vlan).get("querier") for vlan in shared_vlans):
             return "has a querier"
-        if WHOLE_SWITCH in silent_scopes(switch):
+        if WHOLE_SWITCH in device.scopes.silent_ports:
             return "turns off its spanning tree, which allows a loop"
         return ""
 

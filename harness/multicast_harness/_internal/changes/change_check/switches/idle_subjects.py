@@ -12,7 +12,6 @@ from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.site.port_index import untagged_vlan
-from ..inventory import monitors_mlag_peer
 from .change import SwitchChange
 from .fabric import is_enabled
 
@@ -25,7 +24,7 @@ def disabled_subjects(switch: SwitchChange) -> set[str]:
         if interface.vlan is not None:
             continue  # The subject of a VLAN interface is its VLAN.
         # A management port matters to traffic only if the MLAG peers monitor each other there.
-        is_out_of_band = is_management_port(name) and not monitors_mlag_peer(switch.pair.old)
+        is_out_of_band = is_management_port(name) and not switch.pair.old.device.monitors_mlag_peer
         if is_out_of_band or _is_shut_down_or_deleted(switch, name):
             names.add(name)
     return names

@@ -19,7 +19,6 @@ from ..pairing import DevicePair
 from ..rejections import Rejection
 from .change import SwitchChange
 from .fabric import JUMBO, End, is_enabled
-from .spanning_tree import statements
 
 VPC_PLATFORM = "cisco-nxos"
 """The platform that suspends an MLAG whose MTUs differ, and whose peer link always carries jumbo frames."""
@@ -114,7 +113,7 @@ class LagChanges:
         """Return the number of members that a LAG needs after the change."""
         name, lag = end
         needed = 1
-        for clause, subjects in statements(self._switches[name].pair.new):
+        for clause, subjects in self._switches[name].pair.new.ledger.unstored_statements():
             if subjects and lag not in subjects:
                 continue  # The statement configures another interface.
             needed = max(needed, minimum_links(clause) or 1)

@@ -16,6 +16,9 @@ from multicast_harness._internal.ingest.draft.port_usage import KNOWN_MODES
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
 from multicast_harness._internal.site.port_flags import PORT_FLAGS
 from multicast_harness._internal.site.port_index import member_vlans
+from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
+from multicast_harness._internal.site.tree_settings import Edge
 from ..inventory import Usage, names_any
 from ..line_diff import CLUSTER_ONLY, EndangeredNeed, SettingChange
 from ..losses import ConnectivityLoss
@@ -24,7 +27,6 @@ from .change import SwitchChange
 from .fabric import JUMBO, is_enabled
 from .link_aggregation import LagChanges
 from .loss_findings import Finding
-from .spanning_tree import runs_spanning_tree
 
 _MAY_START_DOWN = frozenset({"cisco-nxos", "aos-cx", "netiron", "dell-os9"})
 _MODES = {"switchport mode access": "access", "switchport mode trunk": "trunk", "no switchport": "routed"}
@@ -149,9 +151,19 @@ def _loop(switch: SwitchChange, before: Port | None, after: Port) -> Iterator[Fi
     other_switches = [name for name in inventory.switches if name != switch.name]
     is_known_link = (switch.name, after.name) in inventory.link_ports
     is_link = is_known_link or names_any(after.description, other_switches)
-    if is_link and member_vlans(after) and not runs_spanning_tree(switch.pair.new, after.name):
+    if is_link and member_vlans(after) and not _runs_spanning_tree(switch, after):
         reason = f"{after.name} adds a path between switches without a spanning tree, which may form a loop"
         yield from switch.unverified(_lines(switch, before, after, "state", "mode", "vlans"), reason)
+
+
+def _runs_spanning_tree(switch: SwitchChange, port: Port) -> bool:
+    """Return whether the new configuration shows that a port takes part in a spanning tree."""
+    group = switch.new_lag_or_port(port)
+    # An edge port also depends on the platform's defaults once it receives a BPDU.
+    as_link = replace(group, tree=group.tree.updated({"edge": Edge.OFF}, 0))
+    tree = port_tree(switch.new, as_link, member_vlans(group))
+    is_silent = not switch.new.scopes.silent_ports.isdisjoint((port.name, group.name, WHOLE_SWITCH))
+    return tree.runs and "runs" not in tree.assumed and not is_silent
 
 
 def _aggregation(switch: SwitchChange, before: Port, after: Port, lags: LagChanges) -> Iterator[Finding]:

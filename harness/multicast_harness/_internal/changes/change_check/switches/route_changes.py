@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Collection
 from dataclasses import asdict
 from ipaddress import IPv4Network
 
+from multicast_harness._internal.site.switch_settings.routing import Destination, SwitchRoute
 from ..line_diff import EndangeredNeed, FaultyLine, SettingChange
 from ..losses import ConnectivityLoss
 from .change import SwitchChange
 from .loss_findings import Finding
-from .routes import Destination, StaticRoutes, destination_of, preferred_next_hops
-
-_DISCARD = re.compile(r"(?<!\S)(?:null ?0?|nullroute|blackhole|discard|reject)(?!\S)", re.I)
+from .routes import StaticRoutes
 
 
 class RouteChanges:
@@ -27,21 +25,28 @@ class RouteChanges:
         self.old = StaticRoutes(switch.pair.old)
         self.new = StaticRoutes(switch.pair.new)
 
-    def risk(self, change: SettingChange) -> Finding | None:
+    def route_of(self, change: SettingChange) -> SwitchRoute | None:
+        """Return the route that a changed statement defines, or None."""
+        return self._switch.version(change).routing.routes.get(str(change.setting.clause))
+
+    def risk(self, change: SettingChange) -> Finding | None:  # noqa: PLR0911  one return per risk
         """Report an added route that may divert or discard traffic. Return None for any other change."""
-        destination = destination_of(change.setting.clause)
-        if change.kind != "added" or destination is None or destination not in self.new.next_hops:
+        route = self.route_of(change)
+        if change.kind != "added" or route is None or route.destination not in self.new.next_hops:
             return None
-        prefix = destination.prefix
-        if self._is_second_default(change, destination):
+        destination, prefix = route.destination, route.destination.prefix
+        before, after = self.old.preferred(destination), self.new.preferred(destination)
+        if destination.is_default and before and before < after:
             return change.unverified("a second default route takes a share of the routed traffic")
-        if self._discards_traffic(change, destination):
+        if route.discards and self._discards_traffic(destination):
             return change.unverified(f"the traffic to {prefix} is discarded on {self._switch.name}")
         if self._diverts_traffic(destination):
             return change.unverified(f"the route to {prefix} diverts a part of a subnet or route")
         carried_traffic = self.old.is_connected(destination) and not self.old.is_out_of_band(destination)
         if carried_traffic and not self.new.is_connected(destination):
             return self._unconnected_route(change, destination)
+        if not self.old.is_out_of_band(destination) and not before <= after:
+            return change.unverified(f"the traffic to {prefix} takes another next hop or interface")
         return self._unusable_route(change, destination)
 
     def _unusable_route(self, change: SettingChange, destination: Destination) -> Finding | None:
@@ -55,20 +60,9 @@ class RouteChanges:
             return FaultyLine(**asdict(change.unverified(finding.reason)))
         return EndangeredNeed.instead_of(change.unverified(finding.reason), "use a connected next hop")
 
-    def _is_second_default(self, change: SettingChange, destination: Destination) -> bool:
-        """Return whether the default route keeps its next hops, and gains another that is not a backup."""
-        old_hops = self.old.next_hops.get(destination)
-        if not destination.is_default or not old_hops:
-            return False
-        new_hops = self.new.next_hops[destination]
-        only_gains_hops = old_hops.issubset(new_hops) and old_hops != new_hops
-        added_preferred_hops = preferred_next_hops(change.setting.clause) - old_hops
-        return only_gains_hops and bool(added_preferred_hops)
-
-    def _discards_traffic(self, change: SettingChange, destination: Destination) -> bool:
-        """Return whether a route discards traffic that was forwarded, or that is meant for another site."""
-        is_discard_route = _DISCARD.search(str(change.setting.clause)) is not None
-        if not is_discard_route or self.new.next_hops[destination]:
+    def _discards_traffic(self, destination: Destination) -> bool:
+        """Return whether a discard route takes traffic that was forwarded, or is meant for another site."""
+        if self.new.next_hops[destination]:
             return False
         return self.old.forwards(destination) or self.new.is_foreign(destination)
 
@@ -96,9 +90,10 @@ class RouteChanges:
 
     def is_unrelated(self, change: SettingChange) -> bool:
         """Return whether a static route is not withdrawn, and cannot divert the traffic within a VLAN."""
-        destination = destination_of(change.setting.clause)
-        if destination is None or self._switch.inventory.is_routed_without_overlay:
+        route = self.route_of(change)
+        if route is None or self._switch.inventory.is_routed_without_overlay:
             return False
+        destination = route.destination
         was_out_of_band = self.old.is_out_of_band(destination)
         stays_out_of_band = was_out_of_band and self.new.is_out_of_band(destination)
         if destination.is_default and stays_out_of_band:
@@ -113,14 +108,11 @@ class RouteChanges:
 
     def _keeps_next_hops(self, destination: Destination) -> bool:
         """Return whether an existing route, or a covering route that replaces it, keeps all its next hops."""
-        old_hops = self.old.next_hops[destination]
-        if not old_hops:  # The route leads to an interface, so only the route itself can be compared.
-            return destination in self.new.next_hops
-        return old_hops.issubset(self.new.lookup(destination))
+        keeps_preferred = self.old.preferred(destination) <= self.new.preferred(destination)
+        return keeps_preferred and self.old.next_hops[destination] <= self.new.lookup(destination)
 
     def is_withdrawn(self, destination: Destination) -> bool:
         """Return whether a destination loses its route or one of its next hops."""
         if destination not in self.new.next_hops:
             return True
-        old_hops = self.old.next_hops.get(destination, set())
-        return not old_hops.issubset(self.new.next_hops[destination])
+        return destination in self.old.next_hops and not self._keeps_next_hops(destination)

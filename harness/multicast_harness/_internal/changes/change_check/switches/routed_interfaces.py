@@ -15,7 +15,6 @@ from multicast_harness._internal.ingest.draft.cluster_networks import parse_ipv4
 from multicast_harness._internal.site.devices import STANDARD_MTU, Device, InterfaceKind, RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
 from multicast_harness._internal.site.port_index import switched_vlan, untagged_vlan
-from ..inventory import monitors_mlag_peer
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..losses import ConnectivityLoss
 from .access_lists import stricter_lists
@@ -23,7 +22,7 @@ from .change import SwitchChange
 from .fabric import JUMBO, is_enabled
 from .loss_findings import Finding, address_cause
 from .port_settings import lost_enabling
-from .routes import StaticRoutes, compares_mtus, names_tunnel_source, tunnel_sources
+from .routes import StaticRoutes, tunnel_sources
 
 _UNATTACHED = re.compile(r"(?:irb|vlan)\.\d")
 """Matches the name of a Junos VLAN interface, which carries no traffic unless a VLAN refers to it."""
@@ -78,7 +77,7 @@ def _conflicts(switch: SwitchChange, other_addresses: Collection[str]) -> Iterat
         before = switch.old_addresses.get(address)
         if before is not None and _prefixes(before) == _prefixes(after):
             continue
-        is_taken = before is None and (address in other_addresses or address in routes.peers)
+        is_taken = before is None and (address in other_addresses or address in switch.old.routing.peers)
         is_duplicate = is_taken and not is_shared_address(after)
         overlaps = any(_overlaps(after, interface) for interface in switch.new_addresses.values())
         diverted_route = _diverted_route(routes, after)
@@ -154,7 +153,7 @@ def _removal(switch: SwitchChange, address: str, before: RoutedInterface) -> Ite
         changes = switch.lines_about(before.parent, *members)
 
     if is_management_port(before.name):
-        if monitors_mlag_peer(switch.pair.old):
+        if switch.old.monitors_mlag_peer:
             reason = f"{reason}, and the MLAG peers may monitor each other there"
             yield from switch.unverified(changes, reason)
     elif before.kind is InterfaceKind.VIRTUAL and not _disables_vxlan(switch, before):
@@ -184,7 +183,7 @@ def _disables_vxlan(switch: SwitchChange, before: RoutedInterface) -> bool:
     """Return whether a switch keeps its VXLAN tunnels, but no longer has an address to send them from."""
     if before not in tunnel_sources(switch.pair.old):
         return False
-    if not names_tunnel_source(switch.pair.new):
+    if not switch.new.routing.tunnel_sources:
         return False  # The tunnels are removed too.
     new_sources = tunnel_sources(switch.pair.new)
     return all(source.address == "none" or source.is_down for source in new_sources)
@@ -206,7 +205,7 @@ def _changed_mtu(switch: SwitchChange, before: RoutedInterface, after: RoutedInt
     old_size, new_size = _mtu(switch.old, before), _mtu(switch.new, after)
     if new_size < min(old_size, JUMBO):
         effect = "decreases"
-    elif new_size != old_size and compares_mtus(switch.pair.new):
+    elif new_size != old_size and switch.new.routing.protocols & {"ospf", "isis"}:
         effect = "changes, and its OSPF or IS-IS neighbours need the same MTU"
     else:
         return

@@ -9,7 +9,6 @@ from multicast_harness._internal.ingest.configs.base.classify import is_negated
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause, LineCoverage
 from multicast_harness._internal.ingest.configs.read import Configuration
 from ..line_diff import ConfigSetting, SettingChange
-from .spanning_tree import statements
 
 _IDENTITY = re.compile(r"(?<!\S)(?:(?:default-)?name|default|public-key)=\S+|^address=\S+")
 """Matches the property that identifies an item, such as an interface, a VPN peer or a DHCP network."""
@@ -65,7 +64,7 @@ def list_users(configuration: Configuration, name: str) -> Iterator[tuple[Clause
 
     The ports and VLANs of bridges are omitted, because the device model contains their resolved lists.
     """
-    for clause, _ in statements(configuration):
+    for clause, _ in configuration.ledger.unstored_statements():
         key, _, value = clause.text.partition("=")
         mentioned_names = value.replace("!", "").split(",")
         is_reference = name in mentioned_names and key not in _DEFINING_KEYS

@@ -12,7 +12,6 @@ from multicast_harness._internal.ingest.configs.base.classify import rule_for
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import Effect
 from multicast_harness._internal.ingest.configs.read import Configuration
-from .spanning_tree import statements
 
 _SCRIPT_MENU = "/system script"
 _CODE_PROPERTY = {_SCRIPT_MENU: "source", "/system scheduler": "on-event"}
@@ -48,7 +47,7 @@ class RouterOsScripts:
     def __init__(self, configuration: Configuration) -> None:
         # The properties of each script and scheduler item, by the context that its statements share.
         self._items: dict[tuple[str, ...], dict[str, str]] = {}
-        for clause, _ in statements(configuration):
+        for clause, _ in configuration.ledger.unstored_statements():
             if clause.context and clause.context[0] in _CODE_PROPERTY:
                 key, _, value = clause.text.partition("=")
                 properties = self._items.setdefault(clause.context, {})

@@ -2,84 +2,46 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import cached_property
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
-from typing import NamedTuple
 
-from multicast_harness._internal.ingest.configs.base.classify import is_negated, peer_addresses
-from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
 from multicast_harness._internal.site.access_lists import MULTICAST
 from multicast_harness._internal.site.devices import RoutedInterface
 from multicast_harness._internal.site.names import is_management_port
-from .spanning_tree import statements
+from multicast_harness._internal.site.switch_settings.routing import Destination, SwitchRoute
 
-_ADDRESS = r"\d+\.\d+\.\d+\.\d+"
-_ROUTE = re.compile(
-    rf"(?P<table>.*?\broute(?:-static)? (?:(?:vrf|vpn-instance) \S+ )?)(?P<network>{_ADDRESS})[ /]"
-    rf"(?P<mask>[\d.]+)(?P<rest>.*)"
-)
-_UNUSABLE = re.compile(r"(?<!tag|ack)(?<!metric) 255(?!\S)")
-"""Matches an administrative distance of 255, which keeps a route out of the routing table."""
-_BACKUP = re.compile(rf"qualified-next-hop|(?:{_ADDRESS}|distance|preference|metric)[ =](?!1\b)\d+(?!\S)")
-_TUNNEL_SOURCE = re.compile(r"(?:interface (?:nve|vxlan).* |\bvtep-)source-interface (\S+(?: \d+)?)", re.I)
-_TUNNEL_PEERS = re.compile(r"vtep|peer-ip|neighbor|rp[ -]address|vxlan")
-_PROTOCOL = re.compile(r"\b(?:bgp|ospf|isis|rip|eigrp)\b")
 _SHORTEST_ALLOCATION = 8
 _SITE_PREFIX_LENGTH = 16
 """The tunnel endpoints of switches that are not in the input are assumed to be this close to a known one."""
-
-
-class Destination(NamedTuple):
-    """The prefix of a static route. ``table`` is the text that precedes the prefix, which names the VRF."""
-
-    table: str
-    prefix: IPv4Network
-
-    @property
-    def is_default(self) -> bool:
-        """Whether this is the destination of a default route."""
-        return self.prefix.prefixlen == 0
-
-
-class _Route(NamedTuple):
-    destination: Destination
-    next_hops: set[IPv4Address]
-    is_backup: bool
 
 
 class StaticRoutes:
     """The usable static IPv4 routes of a switch."""
 
     def __init__(self, configuration: Configuration) -> None:
-        self._configuration = configuration
+        self._routing = configuration.device.routing
         self._interfaces = (*configuration.device.routed.values(), *configuration.device.management.values())
-
-    @cached_property
-    def next_hops(self) -> dict[Destination, set[IPv4Address]]:
+        self._usable: dict[Destination, list[SwitchRoute]] = {}
+        self.next_hops: dict[Destination, set[IPv4Address]] = {}
         """The next hops of each destination. A route to an interface has none."""
-        routes: dict[Destination, set[IPv4Address]] = {}
-        for clause, _ in statements(self._configuration):
-            route = _parse(clause)
-            if route is not None and not is_negated(clause):
-                routes.setdefault(route.destination, set()).update(route.next_hops)
-        return routes
+        for route in self._routing.routes.values():
+            if route.is_enabled:
+                self.next_hops.setdefault(route.destination, set()).update(route.next_hops)
+                if route.next_hops or route.interface:
+                    self._usable.setdefault(route.destination, []).append(route)
 
-    @cached_property
-    def peers(self) -> set[str]:
-        """The addresses of all next hops, neighbours and servers, which belong to other devices."""
-        ledger = self._configuration.ledger
-        peers: set[str] = set()
-        for line in ledger.lines:
-            for clause in ledger.clauses(line):
-                peers.update(peer_addresses(clause))
-        for hops in self.next_hops.values():
-            peers.update(map(str, hops))
-        return peers
+    def preferred(self, destination: Destination) -> set[IPv4Address | str]:
+        """Return the next hops and interfaces that carry the traffic to a destination while all are up."""
+        routes = self._usable.get(self._covering(destination), [])
+        best = min((route.rank for route in routes), default=None)
+        targets: set[IPv4Address | str] = set()
+        for route in routes:
+            if route.rank == best:
+                targets.update(route.next_hops or [route.interface])
+        return targets
 
     def is_out_of_band(self, destination: Destination) -> bool:
         """Return whether a destination has no route, or only routes through a management port."""
@@ -131,7 +93,7 @@ class StaticRoutes:
             return False
         if prefix.prefixlen < _SHORTEST_ALLOCATION:
             return True  # No site owns such a large network.
-        return not (self._contains_own_network(prefix) or self._is_advertised(prefix))
+        return not (self._contains_own_network(prefix) or prefix.network_address in self._routing.advertised)
 
     def _contains_own_network(self, prefix: IPv4Network) -> bool:
         """Return whether a prefix contains a connected subnet, or a route other than the default route."""
@@ -141,71 +103,32 @@ class StaticRoutes:
                 networks.append(route.prefix)
         return any(network.subnet_of(prefix) for network in networks)
 
-    def _is_advertised(self, prefix: IPv4Network) -> bool:
-        """Return whether a ``network`` or ``aggregate`` statement names the address of a prefix."""
-        address = re.escape(str(prefix.network_address))
-        advertisement = re.compile(rf"\b(?:network|aggregate\S*)[ =]{address}\b")
-        return any(advertisement.search(str(clause)) for clause, _ in statements(self._configuration))
-
     def is_part_of_subnet(self, destination: Destination) -> bool:
         """Return whether a destination is more specific than a connected subnet, and so takes its traffic."""
         prefix = destination.prefix
         return any(prefix != subnet and prefix.subnet_of(subnet) for subnet in _subnets(self._interfaces))
 
-    @cached_property
+    @property
     def resolves_recursively(self) -> bool:
         """Whether a next hop outside the connected subnets may still be reachable."""
-        has_protocol = any(_PROTOCOL.search(str(clause)) for clause, _ in statements(self._configuration))
-        return has_protocol or self._has_dynamic_address
+        return bool(self._routing.protocols) or self._has_dynamic_address
 
     def lookup(self, destination: Destination) -> set[IPv4Address]:
         """Return the next hops of the most specific route that covers a destination."""
+        return self.next_hops.get(self._covering(destination), set())
+
+    def _covering(self, destination: Destination) -> Destination:
         for length in range(destination.prefix.prefixlen, -1, -1):
             covering = Destination(destination.table, destination.prefix.supernet(new_prefix=length))
             if covering in self.next_hops:
-                return self.next_hops[covering]
-        return set()
-
-
-def destination_of(clause: Clause) -> Destination | None:
-    """Return the destination of a usable static IPv4 route, or None for another statement."""
-    route = _parse(clause)
-    return None if route is None else route.destination
-
-
-def preferred_next_hops(clause: Clause) -> set[IPv4Address]:
-    """Return the next hops of a static route, unless a distance or a preference makes it a backup route."""
-    route = _parse(clause)
-    if route is None or route.is_backup:
-        return set()
-    return route.next_hops
-
-
-def compares_mtus(configuration: Configuration) -> bool:
-    """Return whether a switch runs a routing protocol that forms no adjacency if two MTUs differ."""
-    protocols: set[str] = set()
-    for clause, _ in statements(configuration):
-        protocols.update(_PROTOCOL.findall(str(clause)))
-    return "ospf" in protocols or "isis" in protocols
+                return covering
+        return destination
 
 
 def tunnel_sources(configuration: Configuration) -> list[RoutedInterface]:
     """Return the interfaces whose addresses are the local ends of a switch's VXLAN tunnels."""
-    names = set()
-    for clause, _ in statements(configuration):
-        if match := _TUNNEL_SOURCE.search(str(clause)):
-            names.add(_normalised(match[1]))
-    interfaces = configuration.device.routed
-    return [interface for name, interface in interfaces.items() if _normalised(name) in names]
-
-
-def _normalised(interface_name: str) -> str:
-    return interface_name.replace(" ", "").lower()
-
-
-def names_tunnel_source(configuration: Configuration) -> bool:
-    """Return whether a switch has VXLAN tunnels with a source interface, which need not exist."""
-    return any(_TUNNEL_SOURCE.search(str(clause)) for clause, _ in statements(configuration))
+    device = configuration.device
+    return [interface for name, interface in device.routed.items() if name in device.routing.tunnel_sources]
 
 
 def underlay_networks(switches: Sequence[Configuration], host_addresses: Iterable[str]) -> set[IPv4Network]:
@@ -215,70 +138,18 @@ def underlay_networks(switches: Sequence[Configuration], host_addresses: Iterabl
     """
     addresses: set[str] = set()
     for switch in switches:
-        addresses.update(_endpoint_addresses(switch))
+        addresses.update(str(subnet.network_address) for subnet in _subnets(tunnel_sources(switch)))
     if not addresses:
         return {ANY_ADDRESS}
     addresses.update(host_addresses)
     for switch in switches:
-        addresses.update(_tunnel_peer_addresses(switch))
+        addresses.update(map(str, switch.device.routing.tunnel_peers))
 
     networks = set()
     for address in addresses:
         with suppress(ValueError):  # an IPv6 address, or a keyword such as "dhcp"
             networks.add(IPv4Network((address, _SITE_PREFIX_LENGTH), strict=False))
     return networks
-
-
-def _endpoint_addresses(switch: Configuration) -> Iterator[str]:
-    """Yield the IPv4 addresses of a switch's own tunnel endpoints."""
-    for source in tunnel_sources(switch):
-        address, _, _ = source.address.partition("/")
-        if re.match(_ADDRESS, address):
-            yield address
-
-
-def _tunnel_peer_addresses(switch: Configuration) -> Iterator[str]:
-    """Yield the IPv4 addresses of the remote endpoints, routing neighbours and rendezvous points."""
-    for clause, _ in statements(switch):
-        if _TUNNEL_PEERS.search(str(clause)):
-            yield from re.findall(_ADDRESS, clause.text)
-
-
-def _match_route(clause: Clause) -> re.Match[str] | None:
-    """Match a statement against the syntax of a static route, whether or not it is negated."""
-    is_routeros_route = bool(clause.context) and clause.context[0] == "/ip route"
-    if is_routeros_route:
-        item = clause.context[-1]
-        statement = _as_statement(item)
-    else:
-        statement = " ".join((*clause.context, clause.text.removeprefix("no ")))
-    return _ROUTE.fullmatch(statement)
-
-
-def _parse(clause: Clause) -> _Route | None:
-    """Parse a usable static IPv4 route. Return None for any other statement."""
-    match = _match_route(clause)
-    if match is None or _UNUSABLE.search(match["rest"]):
-        return None
-    try:
-        prefix = IPv4Network((match["network"], match["mask"]), strict=False)
-        next_hops = {IPv4Address(text) for text in re.findall(_ADDRESS, match["rest"])}
-    except ValueError:
-        return None
-    is_backup = _BACKUP.search(match["rest"]) is not None
-    return _Route(Destination(match["table"], prefix), next_hops, is_backup)
-
-
-def _as_statement(item: str) -> str:
-    """Convert the properties of a RouterOS route to the syntax of the other platforms."""
-    values = {}
-    for word in item.split():
-        key, _, value = word.partition("=")
-        values[key] = value
-    table = values.get("routing-table") or values.get("routing-mark") or "main"
-    destination = values.get("dst-address", str(ANY_ADDRESS))
-    prefix = destination if "/" in destination else f"{destination}/32"
-    return f"route vrf {table} {prefix} {values.get('gateway', '')} {values.get('distance', '')}"
 
 
 def _subnets(interfaces: Iterable[RoutedInterface]) -> Iterator[IPv4Network]:

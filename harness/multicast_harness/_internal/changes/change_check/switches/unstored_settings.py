@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Collection, Iterator
 from functools import cached_property
 from ipaddress import IPv4Network
@@ -10,11 +9,9 @@ from itertools import chain
 
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.configs.base.classify import (
-    MARKING_POLICY,
     breaks_any,
     defined_names,
     is_negated,
-    nat_list,
     rule_for,
     virtual_address,
 )
@@ -25,15 +22,17 @@ from multicast_harness._internal.ingest.configs.base.line_rules import (
     Impact,
     Rule,
 )
+from multicast_harness._internal.ingest.configs.base.line_scope import ports_of
+from multicast_harness._internal.ingest.configs.base.notes import NoteCode
+from multicast_harness._internal.ingest.configs.base.setting_effects.filters import SINGLE_MIRROR_PORT
 from multicast_harness._internal.ingest.configs.base.setting_effects.links import (
     DYNAMIC_LACP,
     INGRESS_FILTERING,
     UNTAGGED_FRAMES_ONLY,
 )
 from multicast_harness._internal.ingest.configs.base.setting_effects.routing import CONVERGENCE
-from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.ingest.configs.switches.junos_lags import device_count, read_lag_count
-from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH, FeatureList, ListKind
 from ..line_diff import EndangeredNeed, SettingChange, Unverified
 from .access_lists import OutboundLists
 from .bpdu_guards import BpduGuards
@@ -46,8 +45,6 @@ from .route_changes import RouteChanges
 from .routeros_filters import is_filter_rule
 from .routeros_items import is_firewall_rule, list_name, list_users, without_kept_properties
 from .routeros_scripts import RouterOsScripts
-from .routes import destination_of
-from .spanning_tree import WHOLE_SWITCH, ports_of, statements
 
 _HARMFUL_IF_CHANGED = frozenset({Effect.INTERRUPTS, Effect.ROUTES})
 _HARMFUL_IF_ADDED = _HARMFUL_IF_CHANGED | {Effect.RESTRICTS, Effect.LIMITS, Effect.FILTERS_BPDUS}
@@ -58,10 +55,7 @@ _FOR_HOST_PORTS = frozenset({Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOP
 _ALLOWS_LOOP = frozenset({Effect.FILTERS_BPDUS, Effect.RUNS_SPANNING_TREE})
 _SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
 """The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
-_MIRROR_PORT = re.compile(r"destination (?:interface )?[^\s,]+$")
-"""Matches the destination of a mirror session if it is a single port."""
 _MAX_BLOCK_TOKENS = 16
-_PER_VLAN_FEATURES = ("snooping vlan", "inspection vlan", "arp-protect vlan")
 _NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
 
@@ -136,7 +130,7 @@ class UnstoredSettings:
     def _new_blocks(self) -> set[str]:
         """The paths of the blocks that contain the unstored Junos statements of NEW."""
         paths = set()
-        for clause, _ in statements(self._switch.pair.new):
+        for clause, _ in self._switch.pair.new.ledger.unstored_statements():
             tokens = str(clause).split(" ")[:_MAX_BLOCK_TOKENS]
             for length in range(1, len(tokens)):
                 paths.add(" ".join(tokens[:length]))
@@ -153,25 +147,26 @@ class UnstoredSettings:
                 targets.add(switch.new_addresses.get(address, interface).subject)
         if not targets or not targets.isdisjoint(setting.subjects):
             return False
-        for clause, subjects in statements(switch.pair.new):
+        for clause, subjects in switch.pair.new.ledger.unstored_statements():
             if (clause.context[1:], clause.text) == (setting.clause.context[1:], setting.clause.text):
                 targets.difference_update(subjects)
         return not targets
 
     def _lists_same_vlans_in_use(self, change: SettingChange) -> bool:
         """Return whether the VLAN list of a global feature only follows the deletion or creation of VLANs."""
-        clause, switch = change.setting.clause, self._switch
-        command, _, _ = clause.text.rpartition(" ")
-        rule = rule_for(clause)
-        if clause.context or rule is None or is_negated(clause) or not command.endswith(_PER_VLAN_FEATURES):
+        switch, entry, rule = self._switch, self._list_of(change), rule_for(change.setting.clause)
+        if rule is None or entry is None or entry.kind is not ListKind.INSPECTED_VLANS:
             return False
-        before, after = _vlans_of(switch.pair.old, command), _vlans_of(switch.pair.new, command)
+        before, after = (device.scopes.inspected_vlans(entry.feature) for device in (switch.old, switch.new))
         deleted = switch.old.vlans.keys() - switch.new.vlans.keys() - set(switch.pair.new.device.named)
         created = switch.new.vlans.keys() - switch.old.vlans.keys()
         # The trusted ports already serve other VLANs. ARP inspection would also drop static addresses.
         may_extend = bool(before) and rule.effect is Effect.LIMITS
         tolerated = created if may_extend else set()
         return before != after and before - after <= deleted and after - before <= tolerated
+
+    def _list_of(self, change: SettingChange) -> FeatureList | None:
+        return self._switch.version(change).scopes.lists.get(str(change.setting.clause))
 
     def _is_generous_limit(self, change: SettingChange) -> bool:
         """Return whether a statement sets a multicast bandwidth that ``port_findings`` accepts."""
@@ -204,11 +199,11 @@ class UnstoredSettings:
         setting = change.setting
         if change.kind != "added" or setting.impact is not Impact.ON_CHANGE or not setting.subjects:
             return False
-        if setting.note == MARKING_POLICY:
+        if setting.code is NoteCode.MARKING_POLICY:
             return True
         marked_ports: set[str] = set()
         for other in self._changes:
-            if other.kind == "added" and other.setting.note == MARKING_POLICY:
+            if other.kind == "added" and other.setting.code is NoteCode.MARKING_POLICY:
                 marked_ports.update(other.setting.subjects)
         names = defined_names(setting.clause)
         is_new = bool(names) and not any(f" {name} " in self._old_text for name in names)
@@ -226,7 +221,8 @@ class UnstoredSettings:
         """Return how a statement can harm another setting or device, or an empty string."""
         if change.kind == "added" and self._takes_address(change):
             return "another device has this address"
-        if change.kind == "removed" and not self._nat_lists.isdisjoint(defined_names(change.setting.clause)):
+        names = defined_names(change.setting.clause)
+        if change.kind == "removed" and not self._switch.new.scopes.nat_names.isdisjoint(names):
             return "this list selects traffic for NAT, so other packets may be translated"
         return ""
 
@@ -249,7 +245,7 @@ class UnstoredSettings:
         if rule is None:
             return change.unverified()
         if self._may_remove_path(change, rule):
-            reason = change.setting.note or rule.reason
+            reason = "" if change.setting.note else rule.reason
             if rule.effect is Effect.BLOCKS_BPDUS and _is_turned_on(change):
                 remedy = "guard only access ports, and trunks whose description names a node"
                 return EndangeredNeed.instead_of(change.unverified(reason), remedy)
@@ -262,10 +258,10 @@ class UnstoredSettings:
 
     def _distrusts_uplink(self, change: SettingChange) -> bool:
         """Return whether a possible link to a switch is no longer trusted by a feature that stays enabled."""
-        feature, _, keyword = change.setting.clause.text.rpartition(" ")
-        if keyword != "trust" or _is_turned_on(change):
+        entry = self._list_of(change)
+        if entry is None or entry.kind is not ListKind.TRUSTED_PORTS or _is_turned_on(change):
             return False
-        is_enabled = bool(_vlans_of(self._switch.pair.new, f"{feature} vlan"))
+        is_enabled = bool(self._switch.new.scopes.inspected_vlans(entry.feature))
         return is_enabled and any(map(self._guards.may_lead_to_switch, change.setting.subjects))
 
     def _is_irrelevant(self, change: SettingChange, rule: Rule | None) -> bool:
@@ -292,7 +288,7 @@ class UnstoredSettings:
         if setting.subjects or rule is None:
             return set(setting.subjects)
         # Some global statements concern only the ports that they name.
-        if rule.impact is Impact.ON_CHANGE or _MIRROR_PORT.search(setting.clause.text):
+        if rule.impact is Impact.ON_CHANGE or rule is SINGLE_MIRROR_PORT:
             return ports_of(self._switch.old, setting.clause, ())
         return set()
 
@@ -315,7 +311,7 @@ class UnstoredSettings:
         address = virtual_address(change.setting.clause)
         if not address:
             return False
-        return address in self._routes.new.peers or address in self._switch.inventory.host_addresses
+        return address in self._switch.new.routing.peers or address in self._switch.inventory.host_addresses
 
     def _is_harmless_script(self, change: SettingChange) -> bool:
         """Return whether a statement belongs to a RouterOS script that cannot remove a path."""
@@ -365,7 +361,7 @@ class UnstoredSettings:
             return True
         if effect is Effect.RUNS_SPANNING_TREE and self._is_replaced(change, rule):
             return False  # Another variant of the spanning tree takes over.
-        if effect is Effect.ENABLES and self._is_extended(change):
+        if effect is Effect.ENABLES and change.kind == "removed" and self._is_extended(change):
             return False
         if _is_turned_on(change):
             return self._is_harmful_addition(change, rule)
@@ -384,13 +380,12 @@ class UnstoredSettings:
 
     def _is_harmful_list_entry(self, change: SettingChange, rule: Rule) -> bool:
         """Return whether an added statement extends a list in which a permit entry can remove a path."""
-        list_names = defined_names(change.setting.clause)
+        names = set(defined_names(change.setting.clause))
+        old, new = self._switch.old.scopes, self._switch.new.scopes
         if rule.impact is Impact.ROUTING:
-            return any(name in self._denied_lists for name in list_names)
-        if not list_names:
-            return False
-        only_permits_more = any(name in self._filter_lists for name in list_names)
-        return not only_permits_more
+            return bool(names & new.denied_names)
+        # The first entry of a list brings the implicit deny with it.
+        return bool(names) and names.isdisjoint(old.defined_names - new.matched_names)
 
     def _is_replaced(self, change: SettingChange, rule: Rule) -> bool:
         """Return whether the change adds another statement of the same rule to the same block."""
@@ -407,25 +402,12 @@ class UnstoredSettings:
 
     def _is_extended(self, change: SettingChange) -> bool:
         """Return whether a removed statement with a list of VLANs or VTEPs is replaced by a longer list."""
-        clause = change.setting.clause
-        if change.kind == "removed" and "flood vtep" in clause.text:
-            return self._has_longer_flood_list(set(clause.text.split()))
-        replacement = self._switch.replacement(change)
-        if replacement is None:
+        old = self._list_of(change)
+        if old is None or old.kind is ListKind.TRUSTED_PORTS:
             return False
-        old_vlans = _trailing_vlans(change)
-        new_vlans = _trailing_vlans(replacement)
-        if old_vlans is None or new_vlans is None:
-            return False
-        return old_vlans.issubset(new_vlans)
-
-    def _has_longer_flood_list(self, old_words: set[str]) -> bool:
-        """Return whether a new statement contains all words, and so all VTEPs, of a removed flood list."""
-        for change in filter(_is_turned_on, self._changes):
-            text = change.setting.clause.text
-            # The list of one VLAN does not replace the list of the whole switch.
-            has_same_scope = ("vlan" in text) == ("vlan" in old_words)
-            if has_same_scope and old_words <= set(text.split()):
+        for other in filter(_is_turned_on, self._changes):
+            new = self._list_of(other) if other.setting.port == change.setting.port else None
+            if new is not None and new.feature == old.feature and old.members <= new.members:
                 return True
         return False
 
@@ -439,9 +421,8 @@ class UnstoredSettings:
         is_service = rule.effect is Effect.SERVES or provides_routes
         if not is_service or _is_turned_on(change):
             return False
-        destination = destination_of(change.setting.clause)
-        if destination is not None:
-            return self._routes.is_withdrawn(destination)
+        if route := self._routes.route_of(change):
+            return self._routes.is_withdrawn(route.destination)
         return not self._is_extended(change)
 
     def _breaks_other_feature(self, change: SettingChange) -> bool:
@@ -472,7 +453,7 @@ class UnstoredSettings:
     def _new_statements(self) -> set[tuple[Rule | None, str]]:
         """The rule of each statement that is turned on after the change, with each of its ports."""
         active = set()
-        for clause, subjects in statements(self._switch.pair.new):
+        for clause, subjects in self._switch.pair.new.ledger.unstored_statements():
             if is_negated(clause):
                 continue
             rule = rule_for(clause)
@@ -482,43 +463,6 @@ class UnstoredSettings:
         return active
 
     @cached_property
-    def _filter_lists(self) -> set[str]:
-        """The access lists in which an additional permit entry lets more traffic pass.
-
-        The first entry of a list brings the implicit deny with it, and a list that a class refers to selects
-        traffic for a policy.
-        """
-        names: set[str] = set()
-        for clause, _ in statements(self._switch.pair.old):
-            names.update(defined_names(clause))
-        for clause, _ in statements(self._switch.pair.new):
-            if "match" in clause.text:
-                # Every word of a "match" statement counts as a possible name of a list.
-                names -= set(clause.text.lower().split())
-        return names
-
-    @cached_property
-    def _nat_lists(self) -> set[str]:
-        """The access lists that select the traffic which is translated."""
-        names = set()
-        for clause, _ in statements(self._switch.pair.new):
-            name = nat_list(clause)
-            if name:
-                names.add(name)
-        return names
-
-    @cached_property
-    def _denied_lists(self) -> set[str]:
-        """The lists that a denying clause of a route map matches, so that a permit entry withdraws routes."""
-        # Every word of such a clause counts as a possible name of a list.
-        words: set[str] = set()
-        for clause, _ in statements(self._switch.pair.new):
-            outermost_block = clause.context[0] if clause.context else ""
-            if "deny" in outermost_block.split():
-                words.update(clause.text.lower().split())
-        return words
-
-    @cached_property
     def _disabled(self) -> set[str]:
         return disabled_subjects(self._switch)
 
@@ -526,23 +470,6 @@ class UnstoredSettings:
     def _idle(self) -> set[str]:
         """The ports, interfaces and VLANs that carry no traffic before or after the change."""
         return self._disabled | idle_subjects(self._switch)
-
-
-def _trailing_vlans(change: SettingChange) -> set[int] | None:
-    """Return the VLANs that the last word of a statement lists, or None if that word is not a VLAN list."""
-    _, _, last_word = change.setting.clause.text.rpartition(" ")
-    vlans = listed_vlans(last_word)
-    return None if vlans is None else set(vlans)
-
-
-def _vlans_of(configuration: Configuration, command: str) -> set[int]:
-    """Return the VLANs that all statements with a command list."""
-    vlans: set[int] = set()
-    for clause, _ in statements(configuration):
-        start, _, last_word = clause.text.rpartition(" ")
-        if start == command:
-            vlans.update(listed_vlans(last_word) or ())
-    return vlans
 
 
 def _is_filter(change: SettingChange, rule: Rule) -> bool:

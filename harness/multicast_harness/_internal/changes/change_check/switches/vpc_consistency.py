@@ -12,18 +12,17 @@ from functools import lru_cache
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.state import ByIdentity
-from multicast_harness._internal.ingest.configs.base.line_rules import Effect
 from multicast_harness._internal.ingest.configs.read import Configuration
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.port_index import untagged_vlan
 from multicast_harness._internal.site.port_trees import port_tree, switch_protocol
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
 from multicast_harness._internal.site.switchports import switchports
 from multicast_harness._internal.site.tree_settings import Edge
 from ..line_diff import EndangeredNeed, Unverified
 from .change import SwitchChange
 from .fabric import is_enabled
 from .link_aggregation import VPC_PLATFORM
-from .spanning_tree import WHOLE_SWITCH, root_guarded_ports, scopes, statements
 
 Parameters = Mapping[str, object]
 """The value of each consistency parameter, by a title that messages use."""
@@ -40,7 +39,7 @@ def consistency_parameters(configuration: Configuration) -> Mapping[str, Paramet
 
 @lru_cache(maxsize=32)
 def _parameters(key: ByIdentity[Configuration]) -> dict[str, Parameters]:
-    configuration, device = key.value, key.value.device
+    device = key.value.device
     if device.platform != VPC_PLATFORM:
         return {}
     ports = switchports(device)
@@ -49,12 +48,11 @@ def _parameters(key: ByIdentity[Configuration]) -> dict[str, Parameters]:
     ]
     if not shared_lags:
         return {}
-    root_guards = root_guarded_ports(configuration)
     parameters: dict[str, Parameters] = {}
     parameters[WHOLE_SWITCH] = {
         "the spanning tree mode": switch_protocol(device),
         "the default port type": device.tree.edge is Edge.ACCESS,
-        "the default BPDU guard": WHOLE_SWITCH in scopes(configuration, Effect.BLOCKS_BPDUS),
+        "the default BPDU guard": WHOLE_SWITCH in device.scopes.bpdu_guards,
     }
     for lag in shared_lags:
         parameters[lag.name] = {
@@ -62,7 +60,7 @@ def _parameters(key: ByIdentity[Configuration]) -> dict[str, Parameters]:
             "the native VLAN": untagged_vlan(lag) if lag.mode == "trunk" else None,
             "the LAG mode": lag.lacp,
             "the port type": port_tree(device, lag, ()).is_edge,
-            "the root guard": lag.name in root_guards,
+            "the root guard": lag.name in device.scopes.root_guards,
             _MTU: lag.mtu or STANDARD_MTU,
         }
     return parameters
@@ -70,7 +68,10 @@ def _parameters(key: ByIdentity[Configuration]) -> dict[str, Parameters]:
 
 def suspends_both_legs(configuration: Configuration) -> bool:
     """Return whether a switch turns the graceful consistency check off, so that the primary suspends too."""
-    return any(clause.text == "no graceful consistency-check" for clause, _ in statements(configuration))
+    return any(
+        clause.text == "no graceful consistency-check"
+        for clause, _ in configuration.ledger.unstored_statements()
+    )
 
 
 def differing(own: Parameters, other: Parameters) -> set[str]:

@@ -15,6 +15,7 @@ from ipaddress import ip_address
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from .line_coverage import Clause, LineCoverage, LineStatus
 from .line_rules import AUTHENTICATION_SERVERS, BUILT_IN, DEFINITION, REFERENCE, Impact, Rule
+from .notes import CodedNote, NoteCode
 from .setting_effects import RULES
 from .setting_effects.common import GATEWAY_GROUP
 from .setting_effects.exceptions import DESCRIPTIONS
@@ -31,7 +32,6 @@ _GLOBAL = re.compile(
 """Matches a command that exits the current configuration block, regardless of its indentation."""
 _REMARK = re.compile(r"(?:access-list \S+ |(?:seq(?:uence)? |rule )?\d+ )?(?:remark|comment|description) ")
 _ROUTING_POLICY = re.compile(r"policy-options|route-(?:map|policy)|ip(?:v6)? prefix-list")
-_NAT_LIST = re.compile(r"(?:ip nat .*\b(?:access-)?list|nat outbound(?: name)?) (\S+)")
 _VIRTUAL_ADDRESS = re.compile(
     rf"(?:{GATEWAY_GROUP}|glbp \d+|vrrpv3 \d+|vrid \d+|active-gateway|virtual-router)"
     r"(?: (?:address-family )?ipv[46])? (?:ip|ipv[46]|(?:ip-)?address|virtual-(?:ip|(?:ip-|inet6-)?address))"
@@ -63,9 +63,6 @@ _ONLY_MARKS = re.compile(
     r"|priority(?: level \d+)?$|police .* exceed-action policed-dscp-transmit$"
 )
 """Matches the statements of a policy that mark or queue packets. They drop none on an uncongested link."""
-MARKING_POLICY = "the marking and queueing of packets are not modelled"
-REFERENCED_OBJECT = "the rules of access lists and policies are not modelled"
-"""The note on a line that matters only because another unmodelled line refers to its list or policy."""
 
 
 def classify(ledger: LineCoverage) -> None:
@@ -155,12 +152,6 @@ def breaks_any(clause: Clause, others: Iterable[Clause], *, is_turned_on: bool) 
     return False
 
 
-def nat_list(clause: Clause) -> str | None:
-    """Return the name of the access list that a NAT statement uses. Return None for other statements."""
-    match = _NAT_LIST.match(clause.text)
-    return match[1].lower() if match else None
-
-
 def virtual_address(clause: Clause) -> str | None:
     """Return the address that a statement gives a virtual gateway. Return None for other statements."""
     match = _VIRTUAL_ADDRESS.search(str(clause))
@@ -169,14 +160,10 @@ def virtual_address(clause: Clause) -> str | None:
 
 def peer_addresses(clause: Clause) -> Iterator[str]:
     """Yield the addresses of the gateways, neighbours and servers that a statement names."""
-    if (
-        is_negated(clause)
-        or defined_names(clause)
-        or virtual_address(clause)
-        or _CLIENT_OPTIONS.search(str(clause))
-    ):
-        return
     for address in _PEER_ADDRESS.findall(str(clause)):
+        may_be_own = virtual_address(clause) or _CLIENT_OPTIONS.search(str(clause))
+        if may_be_own or is_negated(clause) or defined_names(clause):
+            return
         with suppress(ValueError):
             yield str(ip_address(address))
 
@@ -200,7 +187,7 @@ def _exempt_marking_policies(ledger: LineCoverage, definitions: Mapping[str, Seq
         # A class map may have the same name as the policy.
         policy = [clause for clause in statements if str(clause).startswith("policy-map")]
         if policy and all(_ONLY_MARKS.match(clause.text) for clause in policy):
-            ledger.assess(line, Impact.ON_CHANGE, MARKING_POLICY)
+            ledger.assess(line, Impact.ON_CHANGE, CodedNote(NoteCode.MARKING_POLICY))
 
 
 def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[Line]]) -> None:
@@ -228,7 +215,7 @@ def _follow_references(ledger: LineCoverage, definitions: Mapping[str, Sequence[
             users[name].add((impact, subjects))
             for member in definitions[name]:
                 if _SEVERITY.index(impact) > _SEVERITY.index(ledger.impact(member)):
-                    ledger.assess(member, impact, REFERENCED_OBJECT)
+                    ledger.assess(member, impact, CodedNote(NoteCode.REFERENCED_OBJECT))
                     ledger.inherit_topic(member, line)
                 if not subjects:
                     device_wide.add(member.number)

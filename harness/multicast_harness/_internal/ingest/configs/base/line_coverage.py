@@ -14,6 +14,7 @@ from enum import StrEnum
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from .line_rules import Impact
+from .notes import CodedNote, Note, NoteCode
 
 _MULTICAST_CONTROL_SYNTAX = re.compile(r"igmp|access.(?:list|group)|filtering|blocking", re.IGNORECASE)
 """Matches the configuration keywords of IGMP settings and traffic filters."""
@@ -74,7 +75,7 @@ class LineCoverage:
     source: str
     lines: Sequence[Line]
     _fates: dict[int, LineStatus] = field(default_factory=dict)
-    _notes: dict[int, str] = field(default_factory=dict)
+    _notes: dict[int, Note] = field(default_factory=dict)
     _follows: dict[int, int] = field(default_factory=dict)
     _subjects: dict[int, dict[str, None]] = field(default_factory=dict)
     _clauses: dict[int, dict[Clause, None]] = field(default_factory=dict)
@@ -83,7 +84,7 @@ class LineCoverage:
     _quote_limits: dict[int, int] = field(default_factory=dict)
     _topics: dict[int, AssumptionTopic | None] = field(default_factory=dict)
 
-    def mark_used(self, line: Line, note: str = "") -> None:
+    def mark_used(self, line: Line, note: Note = "") -> None:
         """Mark a configuration line as used by the parser.
 
         ``note`` explains any effect that is not obvious.
@@ -101,16 +102,21 @@ class LineCoverage:
         """
         self._fates.setdefault(line.number, LineStatus.WITHOUT_INFLUENCE)
 
-    def mark_not_understood(self, line: Line, note: str) -> None:
+    def mark_not_understood(self, line: Line, note: Note) -> None:
         """Mark a configuration line that may affect multicast as not understood, and record the reason."""
         self._fates[line.number] = LineStatus.NOT_UNDERSTOOD
         self._notes[line.number] = note
 
-    def note(self, line: Line, fate: LineStatus, note: str = "") -> None:
+    def note(self, line: Line, fate: LineStatus, note: Note = "") -> None:
         """Set the status of a line to ``fate``."""
         self._fates[line.number] = fate
         if note:
             self._notes[line.number] = note
+
+    def note_code(self, line: Line) -> NoteCode | None:
+        """Return the code of the note on a line, or None if it has none."""
+        note = self._notes.get(line.number)
+        return note.code if isinstance(note, CodedNote) else None
 
     def mark_continuation(self, line: Line, first: Line) -> None:
         """Mark a configuration line as a continuation of the line ``first``, so that both lines share one
@@ -171,7 +177,13 @@ class LineCoverage:
         clauses = self.clauses(line)
         return tuple(clause for clause in clauses if not self._stored.get((line.number, clause), is_used))
 
-    def assess(self, line: Line, impact: Impact, reason: str) -> None:
+    def unstored_statements(self) -> Iterator[tuple[Clause, tuple[str, ...]]]:
+        """Yield the ``unstored`` settings of all lines, each with the ports and VLANs that it configures."""
+        for line in self.lines:
+            for clause in self.unstored(line):
+                yield clause, self.subjects(line)
+
+    def assess(self, line: Line, impact: Impact, reason: Note) -> None:
         """Record the possible impact on traffic of a configuration line that the simulation does not use."""
         fate = LineStatus.NOT_UNDERSTOOD if impact is Impact.UNMODELLED else LineStatus.WITHOUT_INFLUENCE
         self.note(line, fate, reason)
@@ -236,7 +248,7 @@ class LineCoverage:
         """Yield each non-empty configuration line with its status and the note that explains the status."""
         for line in self.lines:
             if line.text.strip():
-                yield line, self.fate(line), self._notes.get(line.number, "")
+                yield line, self.fate(line), str(self._notes.get(line.number, ""))
 
     def counts(self) -> dict[LineStatus, int]:
         """Return the number of lines with each status."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -12,6 +13,7 @@ from multicast_harness._internal.site.vlan_ranges import vlans as listed_vlans
 from .classify import rule_for
 from .line_coverage import Clause, LineCoverage
 from .line_rules import Rule
+from .ports import parse_port_list
 from .setting_effects.common import MLAG_DOMAIN
 
 _VLAN_INTERFACE = re.compile(r"interface (?:vlan|ve)|interfaces (?:irb|vlan) unit", re.IGNORECASE)
@@ -94,6 +96,16 @@ def _named_subjects(device: Device, clause: Clause) -> frozenset[str]:
     if not names and (match := _MIRROR_DESTINATION.fullmatch(str(clause))):
         names.add(match[1])  # The file has no block for this port.
     return frozenset(names)
+
+
+def ports_of(device: Device, clause: Clause, subjects: Iterable[str]) -> set[str]:
+    """Return the ports that a statement is under or names. The result is empty for a global statement."""
+    names = set(subjects)
+    # Junos names a port by its logical unit 0.
+    names.update(word.removesuffix(".0") for word in clause.text.split())
+    if device.platform == "procurve" and clause.text.startswith("spanning-tree "):
+        names.update(parse_port_list(clause.text.split()[1]) or ())
+    return {name for name in names if name in device.ports or name in device.lags}
 
 
 def arp_trusted_ports(ledger: LineCoverage) -> frozenset[str]:

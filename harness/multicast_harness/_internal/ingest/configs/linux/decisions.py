@@ -13,33 +13,29 @@ from dataclasses import dataclass, field
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage, LineStatus, worst_status
 from ..base.line_rules import Impact
+from ..base.notes import CodedNote, Note, NoteCode
 from .option_effects import rule_for
 
 UNKNOWN_TEXT = "this text is not part of a known host configuration"
 OTHER_HOST = "this line belongs to another host"
 """The prefix of the note that marks pasted lines as belonging to a different host."""
-MISSING_PREFIX = "an address without a prefix length is rejected or gets a default length"
 UNKNOWN_COMMAND = "the effect of this command is not evaluated"
 COMMAND_WORDS = 2
 """The hook keyword or prompt, and the program. Any argument of an unknown program may be a secret."""
-UNKNOWN_ZONE = "the rules of this firewalld zone are not known"
-_REASONS = tuple(
-    (re.compile(pattern, re.IGNORECASE), reason)
-    for pattern, reason in (
-        (
-            r"\b(?:(?:ip6?|eb|arp)tables|nft|ufw|firewall-cmd)\b",
-            "firewall commands in a hook are not evaluated",
-        ),
-        (r"\bzone\b", UNKNOWN_ZONE),
-        (r"\btc\b|qdisc", "traffic control is not modelled"),
-        (r"\bsysctl\b|/proc/sys/|rp_?filter|ReversePath", "this kernel parameter is not modelled"),
-        (r"isolated|protected", "port isolation is not modelled"),
-        (
-            r"link[-_]down|activation-?(?:mode|policy)|unmanaged|\b(?:link|ifconfig)\b.*\bdown\b|\bifdown\b",
-            "this line can leave the interface down, which is not modelled",
-        ),
-        (r"\broutes?\d*\b|\brule\b|routing-(?:policy|rules)", "the host's routing tables are not modelled"),
-    )
+_REASONS: tuple[tuple[str, Note], ...] = (
+    (
+        r"\b(?:(?:ip6?|eb|arp)tables|nft|ufw|firewall-cmd)\b",
+        "firewall commands in a hook are not evaluated",
+    ),
+    (r"\bzone\b", CodedNote(NoteCode.UNKNOWN_ZONE)),
+    (r"\btc\b|qdisc", "traffic control is not modelled"),
+    (r"\bsysctl\b|/proc/sys/|rp_?filter|ReversePath", "this kernel parameter is not modelled"),
+    (r"isolated|protected", "port isolation is not modelled"),
+    (
+        r"link[-_]down|activation-?(?:mode|policy)|unmanaged|\b(?:link|ifconfig)\b.*\bdown\b|\bifdown\b",
+        "this line can leave the interface down, which is not modelled",
+    ),
+    (r"\broutes?\d*\b|\brule\b|routing-(?:policy|rules)", "the host's routing tables are not modelled"),
 )
 _HOOK = re.compile(r"\s*(?:pre-|post-)?up\s", re.IGNORECASE)
 _GATEWAY = re.compile(
@@ -56,7 +52,7 @@ class Decision:
 
     line: Line
     fate: LineStatus = LineStatus.WITHOUT_INFLUENCE
-    note: str = ""
+    note: Note = ""
     interfaces: dict[str, None] = field(default_factory=dict)
     is_host_wide: bool = False
     """Whether the configuration line can also affect interfaces that the line does not name."""
@@ -64,13 +60,13 @@ class Decision:
     """The possible impact on traffic of changing a configuration line that has no influence on a working
     network.
     """
-    conditions: list[tuple[Callable[[], bool], str]] = field(default_factory=list)
+    conditions: list[tuple[Callable[[], bool], Note]] = field(default_factory=list)
     option: str | None = None
     """The text to look up in the table of effects, if it differs from the line."""
     item: tuple[str, ...] = ()
     """The address or route that the line configures, if the line does not name it."""
 
-    def add(self, fate: LineStatus, note: str = "") -> None:
+    def add(self, fate: LineStatus, note: Note = "") -> None:
         """Record the status of one setting in the configuration line. The most severe status is kept."""
         if fate is not self.fate and worst_status((fate, self.fate)) is fate:
             self.fate, self.note = fate, note
@@ -91,7 +87,7 @@ class Decision:
             self.impact = Impact.ROUTING
             self.add(LineStatus.WITHOUT_INFLUENCE, _ROUTING_REASON)
 
-    def doubt_if(self, condition: Callable[[], bool], reason: str) -> None:
+    def doubt_if(self, condition: Callable[[], bool], reason: Note) -> None:
         """Register a condition under which the configuration line is marked as not understood.
 
         The condition is evaluated after all files have been parsed.
@@ -105,7 +101,8 @@ class Decision:
                 self.add(LineStatus.NOT_UNDERSTOOD, reason)
         self._classify(ledger)
         if self.fate is LineStatus.NOT_UNDERSTOOD and not self.note:
-            reasons = (reason for pattern, reason in _REASONS if pattern.search(self.line.text[:400]))
+            text = self.line.text[:400]
+            reasons = (reason for pattern, reason in _REASONS if re.search(pattern, text, re.IGNORECASE))
             self.note = next(reasons, "")
             if not self.note and _HOOK.match(self.line.text):
                 self.note = UNKNOWN_COMMAND

@@ -34,7 +34,8 @@ from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S
 from multicast_harness._internal.site.scripts.kernel_commands import REJECTING
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage, LineStatus
-from .decisions import MISSING_PREFIX, Decision
+from ..base.notes import CodedNote, NoteCode
+from .decisions import Decision
 
 OVS = "openvswitch"
 PEER_PORT = "peer_port"
@@ -206,7 +207,7 @@ class Host:
             link.without_prefix.discard(text)
         elif needs_prefix:
             link.without_prefix.add(text)
-            self.decision.doubt_if(lambda: text in link.without_prefix, MISSING_PREFIX)
+            self.decision.doubt_if(lambda: text in link.without_prefix, CodedNote(NoteCode.MISSING_PREFIX))
 
     def expect_kind(self, link: Link, kind: Kind | None) -> None:
         """Mark the current line as not understood if other lines give an interface a different type.

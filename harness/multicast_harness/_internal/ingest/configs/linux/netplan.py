@@ -22,9 +22,9 @@ from multicast_harness._internal.scenario.source.reader import parse
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import Tool
-from ..base.likely_mistakes import MISSPELT_KEY
 from ..base.line_coverage import LineStatus
 from ..base.line_rules import Impact
+from ..base.notes import CodedNote, NoteCode
 from .bridge_settings import parse_boolean, parse_unsigned
 from .decisions import Decision, harmless_if, used_if
 from .links import Host, Kind, Link
@@ -233,7 +233,7 @@ class _Reader:
         texts = [scalar.text for scalar, _ in _scalars(node)]
         text = _text(node)
         if key not in _COMMON_KEYS and get_close_matches(key, _COMMON_KEYS, cutoff=0.85):
-            self._host.decision.add(LineStatus.NOT_UNDERSTOOD, f"{key} {MISSPELT_KEY}")
+            self._host.decision.add(LineStatus.NOT_UNDERSTOOD, CodedNote(NoteCode.MISSPELT_KEY, key))
         if not _has_valid_type(key, node):
             self._host.decision.add(
                 LineStatus.NOT_UNDERSTOOD, f"netplan requires another type of value for {key}"

@@ -14,8 +14,8 @@ from ipaddress import IPv4Network, IPv6Network, ip_network
 from multicast_harness._internal.site.devices import Tunnel
 from multicast_harness._internal.site.host_settings.table import BOND_OPTIONS
 from multicast_harness._internal.site.host_settings.tools import Tool
-from ..base.likely_mistakes import DIVERTING_ROUTE
 from ..base.line_coverage import LineStatus
+from ..base.notes import CodedNote, NoteCode
 from .bonds import parse_bond_setting
 from .bridge_settings import parse_boolean, parse_bridge_setting, parse_unsigned
 from .decisions import harmless_if, used_if
@@ -137,10 +137,7 @@ def route(host: Host, destination: str) -> LineStatus:
     host.decision.matters_for_routing()
     if network.prefixlen:
         host.decision.is_host_wide = True
-        host.decision.doubt_if(
-            lambda: _diverts(host, network),
-            DIVERTING_ROUTE,
-        )
+        host.decision.doubt_if(lambda: _diverts(host, network), CodedNote(NoteCode.DIVERTING_ROUTE))
     return LineStatus.WITHOUT_INFLUENCE
 
 

@@ -23,6 +23,8 @@ _DOMAIN_ID = (
     r"(?:vpc domain|vlt[ -]domain|domain-id|system-mac|(?:m-lag|drni) system-mac|dfs-group"
     r"|switch-options service-id) (?P<id>\S+)"
 )
+_KEEPALIVE = r"(?i).*(?:keep-?alive|heartbeat|back-?up[ -]|dual-active|liveness|\bmad\b).*"
+"""Matches the statements with which MLAG peers detect each other when their peer link fails."""
 _OS10_PEER_LINK = "port-channel1000"
 _STACK_MEMBER = (
     r"(?:switch (\d{1,2}) provision|(?:stack[ -]unit|irf member|vsf member|virtual-chassis member) (\d{1,2})"
@@ -42,6 +44,9 @@ def read_aggregation(index: SettingIndex) -> None:
     _lacp_modes(index)
     _lacp_rates(index)
     _multi_chassis(index)
+    ports = (*index.device.lags.values(), *index.device.ports.values())
+    if any(port.settings.get("multi_chassis") for port in ports):
+        index.device.monitors_mlag_peer = bool(index.find(_KEEPALIVE))
     if index.device.platform in _MEMBERS_MUST_MATCH:
         _check_members(index)
         _inherit_from_members(index)

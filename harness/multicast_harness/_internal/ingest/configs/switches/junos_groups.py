@@ -16,6 +16,7 @@ from fnmatch import fnmatchcase
 from itertools import product
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from ..base.notes import CodedNote, Note, NoteCode
 from ..syntax.junos_tree import Node
 
 _MAX_LOOKUPS = 1_000_000
@@ -23,7 +24,6 @@ _MAX_LOOKUPS = 1_000_000
 
 A chassis with 1,000 ports needs a tenth of this limit.
 """
-PARTIAL_WILDCARD = "this wildcard is applied only to ports that other lines mention"
 _MAX_PORTS = 1000
 _CHOICE = re.compile(r"\[([\d,-]{1,40})\]")
 _NUMBERED = re.compile(r"^(?P<head>.*?)(?P<last>\d{1,4})$")
@@ -38,7 +38,7 @@ class _Inheritance:
     """
 
     groups: Node
-    doubts: list[tuple[Line, str]] = field(default_factory=list)
+    doubts: list[tuple[Line, Note]] = field(default_factory=list)
     left: int = _MAX_LOOKUPS
 
     def inherit(self, node: Node, path: tuple[str, ...], sources: _Sources) -> None:
@@ -69,7 +69,8 @@ class _Inheritance:
             group = self.groups.at(reference.word)
             if group is None:
                 self.doubts.extend(
-                    (line, f"group {reference.word} is not defined in the input") for line in reference.lines
+                    (line, CodedNote(NoteCode.UNDEFINED, f"group {reference.word}"))
+                    for line in reference.lines
                 )
             else:
                 places = _places(group, path)
@@ -101,7 +102,7 @@ class _Inheritance:
         return True
 
 
-def resolve(root: Node, lines: Iterable[Line]) -> list[tuple[Line, str]]:
+def resolve(root: Node, lines: Iterable[Line]) -> list[tuple[Line, Note]]:
     """Expand the interface ranges and configuration groups of a Junos configuration tree in place.
 
     Return the lines that could not be expanded, each with a reason.
@@ -149,7 +150,7 @@ def _matching(node: Node, word: str) -> Iterator[Node]:
             yield node.children[pattern]
 
 
-def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]]) -> list[str]:
+def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, Note]]) -> list[str]:
     """Return the member ports of an interface range.
 
     A wildcard pattern matches only the ports that are mentioned elsewhere in the configuration.
@@ -168,7 +169,7 @@ def _members(port_range: Node, interfaces: Node, doubts: list[tuple[Line, str]])
         for name in _choices(member.word):
             if "*" in name or "?" in name:
                 found.extend(port for port in interfaces.children if fnmatchcase(port, name))
-                doubts.extend((line, PARTIAL_WILDCARD) for line in member.lines)
+                doubts.extend((line, CodedNote(NoteCode.PARTIAL_WILDCARD)) for line in member.lines)
             else:
                 found.append(name)
     if len(found) > _MAX_PORTS:

@@ -7,7 +7,7 @@ import re
 from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface
 from multicast_harness._internal.site.vlan_ranges import format_ranges
-from ..base.likely_mistakes import UNDEFINED
+from ..base.notes import CodedNote, NoteCode
 from ..syntax.junos_tree import Node
 from .addresses import add_address, parse_address
 from .junos_vlans import VlanIndex
@@ -119,7 +119,7 @@ def _switched(device: Device, port: Port, found: Node, names: VlanIndex) -> None
         if known is None:
             others.append(member.word)
             if member.word != "all":
-                names.doubt(member, f"the ID of VLAN {member.word} {UNDEFINED}")
+                names.doubt(member, CodedNote(NoteCode.UNDEFINED, f"the ID of VLAN {member.word}"))
         else:
             numbers.extend(known)
     if limit := found.value("storm-control"):

@@ -13,6 +13,7 @@ from multicast_harness._internal.site.devices import (
     State,
     StaticGroup,
 )
+from ..base.notes import CodedNote, NoteCode
 from ..syntax.junos_tree import Node
 from .junos_vlans import VlanIndex
 
@@ -65,7 +66,7 @@ def _snooping(groups: Groups, found: Node | None, names: VlanIndex, place: Node)
             continue
         numbers = _vlans_in(place, names) if is_all else names.of(vlan.word)
         if numbers is None:
-            names.doubt(vlan, f"the ID of VLAN {vlan.word} is not defined in the input")
+            names.doubt(vlan, CodedNote(NoteCode.UNDEFINED, f"the ID of VLAN {vlan.word}"))
             continue
         groups.named.update(numbers)
         for number in numbers:

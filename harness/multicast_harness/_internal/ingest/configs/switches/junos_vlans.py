@@ -8,6 +8,7 @@ from multicast_harness._internal.assumptions import AssumptionTopic
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.vlan_ranges import vlans
+from ..base.notes import Note
 from ..syntax.junos_tree import Node
 
 
@@ -23,14 +24,14 @@ class VlanIndex:
     """The VLAN of each ``irb.N`` and ``vlan.N`` interface."""
     ports: dict[str, list[int]] = field(default_factory=dict)
     """Maps each port to the VLANs that list the port as a member."""
-    doubts: list[tuple[Line, str]] = field(default_factory=list)
+    doubts: list[tuple[Line, Note]] = field(default_factory=list)
     topics: list[tuple[Line, AssumptionTopic]] = field(default_factory=list)
 
     def of(self, text: str) -> tuple[int, ...] | None:
         """Resolve a VLAN name, ID or range to VLAN IDs. Return None if it cannot be resolved."""
         return self.numbers.get(text) or vlans(text)
 
-    def doubt(self, node: Node, note: str, topic: AssumptionTopic | None = None) -> None:
+    def doubt(self, node: Node, note: Note, topic: AssumptionTopic | None = None) -> None:
         """Mark the lines of a configuration tree node and its descendants as not understood."""
         self.doubts.extend((line, note) for line in (*node.lines, *node.openers))
         if topic is not None:

@@ -18,8 +18,8 @@ from multicast_harness._internal.site.devices import (
     StormLimit,
     VlanFilter,
 )
-from ..base.likely_mistakes import NO_ACCEPTING_TERM
 from ..base.line_rules import Impact
+from ..base.notes import CodedNote, Note, NoteCode
 from ..base.transcribed import PortFeature
 from .acl_entries import AccessList, most_permissive, with_final_action
 from .setting_index import CISCO_LIKE, COMWARE, Setting, SettingIndex
@@ -240,11 +240,11 @@ def _access_lists(index: SettingIndex, lists: Mapping[str, AccessList]) -> None:
                 and lists[name].unsupported
                 and index.ledger.impact(setting.line) is Impact.UNMODELLED
             ):
-                reason = (
+                reason: Note = (
                     f"access list {name} is ignored because line {lists[name].unsupported} is not supported"
                 )
                 if lists[name].only_discards:
-                    reason = f"the filter {name} {NO_ACCEPTING_TERM}"
+                    reason = CodedNote(NoteCode.NO_ACCEPTING_TERM, name)
                 index.ledger.mark_not_understood(setting.line, reason)
                 index.ledger.set_topic(setting.line, AssumptionTopic.MULTICAST_CONTROL)
 

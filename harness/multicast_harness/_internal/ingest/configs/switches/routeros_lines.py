@@ -14,6 +14,7 @@ from multicast_harness._internal.site.vlan_ranges import vlans
 from ..base.classify import rule_for
 from ..base.line_coverage import Clause, LineCoverage, LineStatus, topic_of_keyword
 from ..base.line_rules import Impact
+from ..base.notes import CodedNote, Note, NoteCode
 from .addresses import parse_address
 from .routeros_lists import InterfaceLists
 from .routeros_tables import Row, Tables
@@ -249,14 +250,14 @@ def _check_item(device: Device, ledger: LineCoverage, menu: str, row: Row) -> No
     if row.is_off:
         return
     bridge = device.bridges.get(row.get("bridge"))
-    problem = ""
+    problem: Note = ""
     if menu == "interface bridge vlan" and bridge is not None and not bridge.vlan_aware:
         for line in row.lines:
             ledger.note(line, LineStatus.WITHOUT_INFLUENCE, "vlan-filtering is not enabled on the bridge")
     elif menu == "interface bridge vlan" and vlans(row.get("vlan-ids")) is None:
         problem = "expected a valid VLAN list"
     elif menu == "interface bridge mdb" and row.get("bridge") not in device.bridges:
-        problem = "this bridge is not defined in the input"
+        problem = CodedNote(NoteCode.UNDEFINED, "this bridge")
     elif menu == "ip address" and not _is_plain_address(row):
         _record(menu, row, ledger, stored="comment")
     elif menu == "interface bridge port" and row.get("interface") in {"all", "static"}:

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from ..base.line_coverage import LineCoverage
 from ..base.line_rules import Impact
+from ..base.notes import CodedNote, NoteCode
 from .blocks import parse_statement, walk_statements
 from .clauses import Statement, record
 
@@ -47,7 +48,7 @@ class _Templates:
             if command.is_no or name in self.blocks:
                 self.ledger.mark_used(command.line)
             else:
-                self.ledger.mark_not_understood(command.line, f"{name} is not defined in the input")
+                self.ledger.mark_not_understood(command.line, CodedNote(NoteCode.UNDEFINED, name))
         found = [command for name in references for command in self._commands(name)]
         return [*found, *commands]
 
@@ -123,7 +124,7 @@ def _expand_macros(found: Sequence[Statement], ledger: LineCoverage) -> list[Sta
                 expanded.append(replace(header, children=statement.children))
             case ("interface", "range", "macro", name):
                 for command in walk_statements([statement]):
-                    ledger.mark_not_understood(command.line, f"{name} is not defined in the input")
+                    ledger.mark_not_understood(command.line, CodedNote(NoteCode.UNDEFINED, name))
             case _:
                 expanded.append(statement)
     return expanded

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineCoverage, LineStatus
-from multicast_harness._internal.ingest.configs.linux.decisions import UNKNOWN_ZONE
+from multicast_harness._internal.ingest.configs.base.notes import NoteCode
 from multicast_harness._internal.ingest.configs.linux.ifupdown import INCLUDES_STOCK_FOLDER
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from ..redaction import redacted_lines
 
-_SUBJECTS = {INCLUDES_STOCK_FOLDER: "stock-include", UNKNOWN_ZONE: "zone"}
+_SUBJECTS = {INCLUDES_STOCK_FOLDER: "stock-include", NoteCode.UNKNOWN_ZONE: "zone"}
 _MAX_QUOTED = 160
 
 
@@ -33,8 +33,8 @@ def unparsed_lines(ledger: LineCoverage) -> Iterator[tuple[Line, Assumption]]:
                 text=quote_host_line(ledger, line, redacted),
                 reason=note or "this line was not understood",
             ).with_topic(ledger.topic(line))
-            if note in _SUBJECTS:
-                assumption = assumption.with_parameters(subject=_SUBJECTS[note])
+            if subject := _SUBJECTS.get(ledger.note_code(line) or note):
+                assumption = assumption.with_parameters(subject=subject)
             yield line, assumption
         elif note != previous_note:  # Pasted text can be long and can contain anything, so it is not quoted.
             yield line, code.assumption(file=ledger.source, line=line.number, reason=note)

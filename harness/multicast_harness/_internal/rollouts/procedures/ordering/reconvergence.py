@@ -15,13 +15,10 @@ from itertools import chain
 import networkx as nx
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import (
-    ports_of,
-    root_guarded_ports,
-)
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.switching import ActivePort, Outage, PortKey
+from multicast_harness._internal.ingest.configs.base.line_scope import ports_of
 from multicast_harness._internal.ingest.configs.switches.spanning_tree.election import (
     ElectionSetting,
     election_settings,
@@ -31,6 +28,7 @@ from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
 from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, port_tree, switch_protocol
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
 from multicast_harness._internal.site.tree_settings import TreeProtocol
 from .possible_outages import may_lose_quorum
 from .steps import StepTransition
@@ -220,12 +218,13 @@ def _may_have_root_guard(state: SiteState, link: ActivePort) -> bool:
     """Return whether one end of a link has a root guard. An unknown end may be any port to a switch."""
     for owner, name in link.members:
         switch = state.switches[owner]
-        if not root_guarded_ports(switch.source(name)).isdisjoint((name, switch.group(name).name)):
+        if not switch.source(name).device.scopes.root_guards.isdisjoint((name, switch.group(name).name)):
             return True
     if link.members or link.switch not in state.switches:
         return False
     switch = state.switches[link.switch]
-    return any(_may_be_root_port(state, switch, name) for name in root_guarded_ports(switch.configuration))
+    guarded = switch.device.scopes.root_guards - {WHOLE_SWITCH}
+    return any(_may_be_root_port(state, switch, name) for name in guarded)
 
 
 def _link_risk(state: SiteState, switches: Collection[str], vlans: frozenset[int]) -> str:

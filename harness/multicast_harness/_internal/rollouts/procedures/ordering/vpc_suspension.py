@@ -9,7 +9,6 @@ import math
 from collections.abc import Collection, Iterator
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.switches.spanning_tree import WHOLE_SWITCH
 from multicast_harness._internal.changes.change_check.switches.vpc_consistency import (
     Parameters,
     consistency_parameters,
@@ -21,6 +20,7 @@ from multicast_harness._internal.changes.needs.switching import Outage, PortKey
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
 from multicast_harness._internal.site.devices import Port
+from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
 from .possible_outages import may_lose_quorum
 from .steps import StepTransition, perform_in_turn
 

@@ -39,6 +39,12 @@ MLAG = unmodelled(
     "multi-chassis link aggregation",
     r"vpc|mlag|vsx|vlt|vlt-domain|m-lag|dfs-group|multi-chassis",
 )
+SINGLE_MIRROR_PORT = unmodelled(
+    Effect.RESTRICTS,
+    "port mirroring",
+    r"(?:monitor|mirror) session (?:\S+ )*destination (?:interface )?[^\s,]+$",
+    selector=Selector.SENDER,
+)
 
 FILTERS = (
     PORT_AUTHENTICATION,
@@ -65,6 +71,7 @@ FILTERS = (
         # An ERSPAN source sends its copies through a tunnel, so it takes no port out of service.
         r"monitor session \d+ type erspan-source(?! destination interface)|monitor erspan origin",
     ),
+    SINGLE_MIRROR_PORT,
     unmodelled(
         Effect.RESTRICTS,
         "port mirroring",

@@ -14,6 +14,12 @@ ROOT_ELECTION = setting(
     rf"{ROUTEROS_BRIDGE} (?:priority|(?:internal-)?path-cost|port-cost-mode)",
 )
 """The priorities and path costs. They remove no path, but the tree converges again when they change."""
+ROOT_GUARD = setting(
+    Effect.BLOCKS_BPDUS,
+    _SPANNING_TREE,
+    rf"{STP} (?:\S+ )*(?:guard root|root-?(?:guard|protect\S*))",
+    rf"{JUNOS_STP} (?:\S+ )*no-root-port|/interface bridge port restricted-role=yes",
+)
 
 SPANNING_TREE_SETTINGS = (
     ROOT_ELECTION,
@@ -39,12 +45,13 @@ SPANNING_TREE_SETTINGS = (
     setting(
         Effect.BLOCKS_BPDUS,
         _SPANNING_TREE,
-        rf"{STP} (?:\S+ )*(?:bpdu-?(?:guard|protection)|guard root|root-?(?:guard|protect\S*))",
+        rf"{STP} (?:\S+ )*bpdu-?(?:guard|protection)",
         r"stp-bpdu-guard",
         r"(?:\S+-options|protocols layer2-control) bpdu-block",
-        rf"{JUNOS_STP} (?:\S+ )*(?:bpdu-block\S*|no-root-port)",
-        r"/interface bridge port (?:bpdu-guard|restricted-role)=yes",
+        rf"{JUNOS_STP} (?:\S+ )*bpdu-block\S*",
+        r"/interface bridge port bpdu-guard=yes",
     ),
+    ROOT_GUARD,
     setting(
         Effect.MARKS_EDGE,
         _SPANNING_TREE,
