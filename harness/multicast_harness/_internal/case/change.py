@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from ..changes.planned.apply import apply_change
+from ..changes.planned.description import changed_lines
 from ..diagnosis.cause_types import FaultSite
 from ..emit.site_change import describe_test
 from ..ingest.load import Site
@@ -48,12 +49,8 @@ def patch_steps(change: SiteChange) -> Iterator[FixStep]:
     for patch in change.edits:
         if not isinstance(patch, FilePatch):
             continue
-        lines: list[str] = []
-        for hunk in patch.hunks:
-            lines += (f"- {line.strip()}" for line in hunk.removed)
-            lines += (f"+ {line.strip()}" for line in hunk.added)
         text = f"edit {patch.path or patch.file}, and apply the configuration"
-        yield FixStep(device=patch.device, text=text, persist=tuple(lines))
+        yield FixStep(device=patch.device, text=text, persist=changed_lines([patch]))
 
 
 def _with_result(steps: Sequence[FixStep], edit: SwitchCommands) -> Iterator[FixStep]:

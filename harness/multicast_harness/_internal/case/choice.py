@@ -9,6 +9,7 @@ from dataclasses import replace
 from ..changes.needs.delivery import Health
 from ..changes.needs.running_state import with_daemons
 from ..changes.planned.blocked_needs import open_blocked_needs
+from ..changes.planned.description import describe_patches
 from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
@@ -36,6 +37,7 @@ from .reading import Reading
 from .recommendation import causes_to_fix
 from .simulation import Simulation
 from .site_needs import SiteNeeds, describe_needs
+from .translations import remaining_translations
 
 _FIRST_LINK = "link0"
 _IMPAIRS_NEED = "according to the files, this fix impairs other traffic; rehearse it to see which"
@@ -67,6 +69,7 @@ def choose_fix(
     causes = causes_to_fix(reading)
     if ranking.needs is not None:
         diagnosed = peer_fix.with_usual_copies(diagnosed, ranking.site, reading)
+        diagnosed = [*diagnosed, *peer_fix.name_proposals(causes, ranking.site)]
     selection = _search(diagnosed, others, ranking, reading, simulation)
     for_first = [proposal for proposal in diagnosed if causes and causes[0] in proposal.causes]
     is_open = bool(for_first) and not _covers(selection, causes[0], ranking)
@@ -78,6 +81,8 @@ def choose_fix(
     selection = _as_verified_proposal(selection, diagnosed, ranking)
     completed = _with_blocked_needs(selection, ranking)
     fix = _describe(completed, selection.parts, causes, ranking)
+    translations = remaining_translations(fix.change, causes, reading.facts, ranking.site)
+    fix = replace(fix, remaining=(*fix.remaining, *translations))
     findings = list(_implied_faults(selection, fix, ranking))
     if ranking.needs is None or fix.change.is_manual:
         fix = _with_start_advice(fix, reading, causes)
@@ -287,10 +292,9 @@ def _clause(part: Proposal, ranking: Ranking) -> str:
     if summaries and all(summaries):
         return ", and ".join(summaries)
     match applied.edits:
-        # A command that only adds an address becomes the correction of a mistyped address.
-        case (HostCommands(), FilePatch(hunks=(Hunk(removed=(old,), added=(new,)),)) as patch):
-            place = f"{patch.path or patch.file} on {patch.device}"
-            return f"replace `{old.strip()}` with `{new.strip()}` in {place}"
+        # The fix corrects one line. For example, the addition of an address replaces a mistyped address.
+        case (HostCommands(), FilePatch(hunks=(Hunk(removed=(_,)),)) as patch):
+            return f"{describe_patches([patch])} on {patch.device}"
     return part.fix.text
 
 

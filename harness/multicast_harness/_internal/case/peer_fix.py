@@ -12,12 +12,18 @@ from itertools import islice
 
 from ..changes.needs.state import SiteState, link_addresses
 from ..changes.planned.cluster import align_copy, replace_value, update_stale_copies
+from ..changes.planned.description import describe_patches
 from ..changes.planned.files import NoPatchError, PlannedFiles
 from ..changes.planned.path_patches import proxmox_rules
 from ..changes.planned.peer_files import peer_patches
 from ..changes.planned.peer_ports import peer_commands
-from ..diagnosis.cause_types import FaultSite
+from ..diagnosis.cause_types import Cause, FaultSite
+from ..diagnosis.ranking import cited_facts
 from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
+from ..facts.event_kinds import NO_OWN_NODE, NO_USABLE_NODE, UNRESOLVED_ADDRESS
+from ..facts.logs import LogEvent
+from ..facts.traffic import NameAddress
+from ..ingest.bundles.service_files import all_files
 from ..ingest.load import Site
 from ..site.changes import FilePatch
 from ..text import join_names
@@ -28,6 +34,7 @@ from .site_needs import SiteNeeds
 
 _MAX_CANDIDATES = 24
 """The limit for the hosts, and again for the switches."""
+_NAME_ERRORS = (UNRESOLVED_ADDRESS, NO_OWN_NODE, NO_USABLE_NODE)
 _CONFIGURATION_CAUSES = ("config-mismatch", "crypto-mismatch")
 
 
@@ -85,6 +92,23 @@ def _copy_proposals(site: Site, reading: Reading) -> Iterator[Proposal]:
                 cause=UNCLASSIFIED, text=text, is_confirmed=False, sites=sites, remedy=remedy
             )
             yield Proposal(fix=propose(remedy, patches).fix, causes=causes, findings=(finding,))
+
+
+def name_proposals(causes: Sequence[Cause], site: Site) -> Iterator[Proposal]:
+    """Yield the peers' entries for /etc/hosts of each node that cannot resolve a ring address correctly."""
+    for cause in filter(_concerns_names, causes):
+        from .replica.edits import usual_host_names  # noqa: PLC0415  loads the lab code
+
+        if patches := usual_host_names(cause.devices, list(all_files(site.inputs))):
+            text = ", and ".join(f"{describe_patches([patch])} on {patch.device}" for patch in patches)
+            yield replace(propose(text, patches), causes=(cause,))
+
+
+def _concerns_names(cause: Cause) -> bool:
+    for fact in cited_facts(cause):
+        if isinstance(fact, NameAddress) or (isinstance(fact, LogEvent) and fact.detail in _NAME_ERRORS):
+            return True
+    return False
 
 
 def _host_proposals(needs: SiteNeeds) -> Iterator[Proposal]:

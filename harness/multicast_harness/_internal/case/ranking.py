@@ -31,8 +31,7 @@ class Selection:
     def removes_filter(self) -> bool:
         """Whether the change detaches an access list, or deletes firewall rules without a replacement."""
         for edit in self.change.edits:
-            is_firewall = isinstance(edit, FilePatch) and is_firewall_file(edit.path)
-            if isinstance(edit, FilePatch) and is_firewall and any(not hunk.added for hunk in edit.hunks):
+            if isinstance(edit, FilePatch) and is_firewall_file(edit.path) and _deletes_lines(edit):
                 return True
         return self.effect.detaches_access_list
 
@@ -51,6 +50,12 @@ class Selection:
             elif isinstance(edit, FilePatch):
                 size += sum(len(hunk.removed) + len(hunk.added) for hunk in edit.hunks)
         return size
+
+
+def _deletes_lines(patch: FilePatch) -> bool:
+    """Return whether a patch removes lines that it neither replaces nor moves."""
+    added = {line for hunk in patch.hunks for line in hunk.added}
+    return any(not hunk.added and not added.issuperset(hunk.removed) for hunk in patch.hunks)
 
 
 class Ranking:

@@ -9,6 +9,7 @@ from dataclasses import replace
 from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.incidents.types import Timeline
 from ..diagnosis.ranking import cited_facts, is_strong
+from ..diagnosis.topics.firewall.cited_rules import describe_unreachable_rules
 from ..diagnosis.topics.pacemaker.resource_findings import states_reason
 from ..diagnosis.topics.simulation import ModelFinding
 from ..errors import ExitCode
@@ -116,7 +117,8 @@ def _summarize(reading: Reading, timeline: Timeline, observed: Symptom, fix: Cas
         impact = next((text for key, text in _SERVICE_IMPACTS.items() if key in strong), impact)
     if observed.is_split_brain:
         impact = f"The cluster has a split brain, so services can run twice: {_state(observed)}."
-    return Summary(impact=impact, cause=_cause(reading), action=_action(reading, fix))
+    cause = " ".join((_cause(reading), *describe_unreachable_rules(reading.facts, reading.assessment.faults)))
+    return Summary(impact=impact, cause=cause, action=_action(reading, fix))
 
 
 def _impact(reading: Reading, timeline: Timeline, observed: Symptom) -> str:

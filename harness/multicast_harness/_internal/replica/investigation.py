@@ -20,6 +20,7 @@ from .daemons import Corosync, Daemon, Keepalived, OnlyProbes
 from .experiments import CauseSearch, Findings
 from .hypotheses import HypothesisKind
 from .injection import Injections
+from .lasting.completion import with_file_changes
 from .matching import in_replica
 from .omissions import relevant_omissions
 from .site_replica import SOURCE, FindApplication, NoReplicaError, SiteReplica, build_replica
@@ -153,6 +154,8 @@ def investigate(site: Site, question: Question, on_progress: Callable[[str], Non
             investigator.result.is_interrupted = isinstance(stop, KeyboardInterrupt)
             investigator.result.is_out_of_time = isinstance(stop, OutOfTimeError)
     assert investigator.result is not None
+    findings = investigator.result.findings
+    findings.repairs = [with_file_changes(site, suspect, repair) for suspect, repair in findings.corrections]
     return investigator.result
 
 

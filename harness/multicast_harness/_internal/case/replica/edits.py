@@ -9,7 +9,9 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
     COROSYNC,
     HOSTS,
     find_source,
+    read_daemon_files,
 )
+from multicast_harness._internal.replica.kernel_state.file_suspects import file_suspects
 from multicast_harness._internal.replica.kernel_state.model import (
     DeviceChange,
     LineEdit,
@@ -21,17 +23,8 @@ from multicast_harness._internal.site.patches import find_hunks
 from .fix_steps import remedy
 
 _FRONT_ENDS = frozenset({SettingOwner.FIREWALLD, SettingOwner.PROXMOX})
-_PATCHED = frozenset(
-    {
-        SettingOwner.RULE_FILE,
-        SettingOwner.UFW,
-        SettingOwner.FAIL2BAN,
-        SettingOwner.NETWORK_FILE,
-        SettingOwner.SYSCTL_FILE,
-        SettingOwner.UNKNOWN,
-    }
-)
-"""The owners whose files follow from the temporary commands. The search for an unknown owner is repeated."""
+_PATCHED = frozenset({SettingOwner.FILES, SettingOwner.UFW, SettingOwner.FAIL2BAN, SettingOwner.UNKNOWN})
+"""The owners for which ``apply_change`` derives the patches, or the obstacles, from the commands."""
 
 
 def host_edits(
@@ -52,6 +45,20 @@ def host_edits(
     for (host, path), line_edits in edits_by_file.items():
         edits.append(_file_edit(host, path, line_edits, members))
     return edits
+
+
+def usual_host_names(hosts: Sequence[str], members: Sequence[Member]) -> list[FilePatch]:
+    """Return the patches with which some hosts resolve the ring addresses like their peers. No lab runs."""
+    files: dict[str, list[Member]] = {}
+    for member in members:
+        files.setdefault(member.host, []).append(member)
+    states = {host: read_daemon_files(host, own) for host, own in files.items() if host}
+    corrections = []
+    for host in sorted(states.keys() & hosts):
+        peers = [state for name, state in states.items() if name != host]
+        corrections += [(each, each.reset) for each in file_suspects(states[host], peers, files[host])]
+    edits = host_edits(corrections, members)
+    return [edit for edit in edits if isinstance(edit, FilePatch) and edit.path == HOSTS]
 
 
 def _file_edit(host: str, path: str, line_edits: Sequence[LineEdit], members: Sequence[Member]) -> SiteEdit:

@@ -31,7 +31,8 @@ def remedy(suspect: Suspect, change: DeviceChange | None = None) -> str:
     elif change.summary and change.edits:
         text = change.summary
     elif lasting is not None and lasting.is_needed and lasting.owner not in _WITHOUT_OWN_CHANGE:
-        text = f"on {suspect.host}, {lasting.text}"
+        purpose = f", in order to {change.summary}" if change.summary and lasting.lines else ""
+        text = f"on {suspect.host}, {lasting.text}{purpose}"
     elif suspect.state_class is StateClass.FIREWALL:
         text = f"exempt the traffic from the responsible firewall rule on {suspect.host}"
     elif change.instruction and not change.commands:
@@ -104,7 +105,7 @@ def fix_step(suspect: Suspect, change: DeviceChange) -> FixStep:
 def _describe(lasting: LastingChange) -> list[str]:
     """Return the notes that explain a lasting change. Some of them can be empty."""
     if not lasting.is_needed:
-        return [f"only the running state differs, and no lasting change is needed: {lasting.text}"]
+        return [lasting.text]
     notes = [f"lasting change: {lasting.text}", lasting.note]
     if lasting.lines:
         notes.append(_UNTESTED)

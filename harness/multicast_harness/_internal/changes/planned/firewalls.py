@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
@@ -21,7 +21,7 @@ from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines
 from multicast_harness._internal.site.openings import NOTRACK_TABLE, ChainAddress, Manager, parse_insertion
 from multicast_harness._internal.site.ufw_files import UFW_FILES, first_chain
 from .files import NoPatchError, PlannedFiles, device_path
-from .hooks import override_dropping_hooks
+from .hooks import hook_rules, override_dropping_hooks
 from .network_settings import Argv
 
 RULE_FILES = {
@@ -195,6 +195,25 @@ def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
         return any(each.tool == tool and each.lines == file.lines for each in rule_files(file))
 
     return list(filter(is_rule_file, files.of_host(host)))
+
+
+def locate_rule(files: PlannedFiles, host: str, chain: str, running: FirewallRule) -> str:
+    """Return a phrase for the hook or the line of a rule file that creates a rule, or an empty string."""
+    for member, line in _boot_rules(files, host):
+        for rule in line.parsed if line.chain == chain else ():
+            # The kernel lists the conditions in its own order.
+            has_same_match = set(rule.conditions) == set(running.conditions)
+            if has_same_match and (rule.action, rule.effect) == (running.action, running.effect):
+                return f"line {line.line} of {device_path(member) or member.name}"
+    return ""
+
+
+def _boot_rules(files: PlannedFiles, host: str) -> Iterator[tuple[Member, RuleLine]]:
+    yield from hook_rules(files, host)
+    for tool in RULE_FILES:
+        for member in _rule_files(files, host, tool):
+            for line in parse_rule_lines(tool, files.text(member).split("\n")):
+                yield member, line
 
 
 def proxmox_rule(argv: Argv) -> str:

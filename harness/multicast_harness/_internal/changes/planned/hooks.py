@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import shlex
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from ipaddress import ip_address
 
@@ -16,6 +17,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import FirewallRul
 from multicast_harness._internal.net.protocols.firewall.set_matching import History, Matcher
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets import HIDDEN
+from multicast_harness._internal.site.firewall import IP_TOOLS, RuleLine
 from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
     Verb,
@@ -75,6 +77,18 @@ def override_dropping_hooks(files: PlannedFiles, host: str, argv: Argv, *, is_sa
                 elif overlaps and (not is_saved or dropping.verb is Verb.INSERT):
                     _add_after(files, host, member, hook, str(insertion))
                     break
+
+
+def hook_rules(files: PlannedFiles, host: str) -> Iterator[tuple[Member, RuleLine]]:
+    """Yield the firewall rules that the hooks of a host add, each with its file."""
+    for member in host_network_files(files, host):
+        for hook in _hooks(files, member):
+            for command in () if hook.is_teardown else hook.commands:
+                address = command.chain
+                if address and address.tool in IP_TOOLS and command.verb in {Verb.ADD, Verb.INSERT}:
+                    join = " ".join if address.tool == "nft" else shlex.join
+                    text = address.file_line(join(command.arguments))
+                    yield member, RuleLine(**address._asdict(), line=hook.number, text=text, is_rule=True)
 
 
 def _is_removable(hook: StartupLine, hooks: Sequence[StartupLine], text: str) -> bool:

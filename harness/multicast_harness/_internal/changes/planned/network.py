@@ -156,13 +156,22 @@ class _NetworkEditor:
         if key.item == DHCP:
             return self._try(edits.without_dhcp, {key: ""})
         if key.name in {"address", "route"} and not value:
-            word = key.item.split()[-1].partition("/")[0]
-            return self._try(partial(edits.removals, word=word), {key: ""})
+            return self._remove(key)
         if key.name == "address":
             return self._set_address(key, wanted)
         if key.name == "route":
             return self._set_route(key)
         return self._set_option(key, value)
+
+    def _remove(self, key: Key) -> bool:
+        word = key.item.split()[-1].partition("/")[0]
+        if not self._try(partial(edits.removals, word=word), {key: ""}):
+            return False
+        is_last_address = key.name == "address" and all(other[:2] != key[:2] for other in self._settings)
+        if is_last_address and self.parsed.platform.name == "linux-ifupdown":
+            # Unlike ifupdown2, ifupdown does not start a static interface that has no address.
+            self._try(partial(edits.manual_method, interface=key.interface), {})
+        return True
 
     def _set_option(self, key: Key, value: str) -> bool:
         if self._try(partial(edits.corrections, key=key, value=value), {key: value}):

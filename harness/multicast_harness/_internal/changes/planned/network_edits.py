@@ -120,6 +120,12 @@ def without_dhcp(text: str) -> Iterator[str]:
     yield from replacements(text, "dhcp", "none")
 
 
+def manual_method(text: str, interface: str) -> Iterator[str]:
+    """Yield edits that change the method of a stanza from static to manual."""
+    for match in re.finditer(rf"(?m)^\s*iface\s+{re.escape(interface)}\s+inet6?\s+(static)", text):
+        yield text[: match.start(1)] + "manual" + text[match.end(1) :]
+
+
 def removals(text: str, word: str) -> Iterator[str]:
     """Yield the text without each line that contains a word, and then also without the following line."""
     lines = text.split("\n")

@@ -113,7 +113,7 @@ def inherited_mtu(device: Device, name: str) -> int:
     return FrameTracer(device).mtu(name) if name in device.network.interfaces else STANDARD_MTU
 
 
-def link_options(commands: Iterable[Argv]) -> Settings:
+def _link_options(commands: Iterable[Argv]) -> Settings:
     """Return the values that some ``ip link`` commands give to the known options."""
     values: Settings = {}
     for command in map(parse_kernel_command, commands):
@@ -132,12 +132,12 @@ def link_options(commands: Iterable[Argv]) -> Settings:
 def wanted_settings(commands: Sequence[Argv], undo: Sequence[Argv]) -> Settings:
     """Return the settings that some commands change. Raises NoPatchError for an unknown command."""
     wanted: Settings = {}
-    before = link_options(undo)
+    before = _link_options(undo)
     # If an interface has to be created again, the commands and their undo both restore its other settings.
     for argv in (argv for argv in commands if argv not in undo):
         command = parse_kernel_command(argv)
         presence = "" if command.verb is Verb.DELETE else PRESENT
-        if options := link_options([argv]):
+        if options := _link_options([argv]):
             wanted |= {key: value for key, value in options.items() if before.get(key) != value}
             wanted |= _new_vlan_parent(command, before)
         elif command.subject is Subject.ADDRESS and command.action in {"add", "delete"}:

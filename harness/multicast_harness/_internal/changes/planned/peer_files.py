@@ -60,9 +60,12 @@ def _masked_lines(member: Member, nodes: Iterable[str]) -> list[str]:
 
 
 def _with_moved_lines(hunk: Hunk, hunks: Sequence[Hunk]) -> tuple[Hunk, ...]:
-    """Return a hunk and those that remove the lines that it adds, so that a moved line is not duplicated."""
-    added = {line for line in hunk.added if line.strip()}
-    return tuple(sorted(other for other in hunks if other == hunk or added.intersection(other.removed)))
+    """Return a hunk with the other half of each move, so that a line is neither duplicated nor lost."""
+    added, removed = set(filter(str.strip, hunk.added)), set(filter(str.strip, hunk.removed))
+    moves = [
+        other for other in hunks if added.intersection(other.removed) or removed.intersection(other.added)
+    ]
+    return tuple(sorted({hunk, *moves}))
 
 
 def _comparable_files(files: PlannedFiles, node: str) -> dict[str, Member]:

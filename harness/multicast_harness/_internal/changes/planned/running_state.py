@@ -43,6 +43,7 @@ def restore_running_state(
     if not collected or patch_network(original, host, commands, undo):
         return []
     configuration = configured_network(original, host)
+    _reject_connected_routes(Host(name=host, device=configuration.device), commands)
     if any(_is_reverted_at_boot(argv, configuration) for argv in commands):
         return []
     network = recorded_network(collected, files.site.parser.output)
@@ -89,6 +90,19 @@ def _may_configure(configuration: Configuration, command: KernelCommand) -> bool
             return True
     # Unlike ifupdown, the other tools have options for routing rules, neighbours and qdiscs.
     return "ifupdown" not in configuration.platform.name and unknown_lines(configuration) > 0
+
+
+def _reject_connected_routes(host: Host, commands: Sequence[Argv]) -> None:
+    """Raise NoPatchError if a command deletes the route that the kernel adds for a configured address."""
+    for command in map(parse_kernel_command, commands):
+        if command.subject is not Subject.ROUTE or command.verb is not Verb.DELETE or command.gateways:
+            continue
+        for address in host.addresses:
+            if (address.interface, address.value.network) == (command.interface, command.network):
+                raise NoPatchError(
+                    f"the address {address.value} of {address.interface} on {host.name} restores the route "
+                    "at the next boot, so move that address to another subnet"
+                )
 
 
 def _is_reverted_at_boot(argv: Argv, configuration: Configuration) -> bool:

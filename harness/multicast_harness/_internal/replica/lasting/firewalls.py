@@ -1,14 +1,12 @@
-"""Finds the owner of a firewall rule, and writes each repair for that owner."""
+"""Finds the program that manages a firewall rule, and writes each repair for that program."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.changes.planned.firewalls import RULE_FILES
 from multicast_harness._internal.engine.netns.workloads.paths import Path
-from multicast_harness._internal.net.protocols.firewall.rules import Action
-from multicast_harness._internal.site.firewall import RuleLine, parse_rule_lines, reaching_hooks
+from multicast_harness._internal.site.firewall import RuleLine, reaching_hooks
 from multicast_harness._internal.site.openings import Manager, Opening, ufw_commands
 from ..kernel_state.model import (
     DeviceChange,
@@ -21,13 +19,11 @@ from ..kernel_state.model import (
 from . import firewalld, proxmox
 from .nodes import RecordedNode
 
-_RELOAD = "a reboot or a reload of the rules"
-
 
 def lasting_repairs(
     node: RecordedNode, peers: Sequence[RecordedNode], suspect: Suspect, paths: Sequence[Path]
 ) -> list[DeviceChange]:
-    """Return the repairs of a firewall rule with their lasting changes, the narrowest first."""
+    """Return the repairs of a firewall rule with the changes for its manager, the narrowest first."""
     repairs = suspect.repairs(paths) if suspect.repairs else ()
     listing = node.state.listings.get(suspect.file, ())
     at_cited_line = [listed for listed in listing if listed.line == suspect.line]
@@ -36,23 +32,21 @@ def lasting_repairs(
     rule = at_cited_line[0]
     table = rules_in_same_table(rule, listing)
     manager = _manager(rule, table)
+    if manager is None:
+        return list(repairs)
     hooks = reaching_hooks(rule, table)
     changes = []
     if manager is Manager.FIREWALLD and hooks == {"input"}:
         changes += firewalld.move_interface(node, peers, rule, suspect, paths)
     for change in repairs:
         # A repair with a summary bypasses a translation. Other traffic may need the rule, so it stays.
-        is_bypass = bool(change.summary)
-        exemption = None if is_bypass else change.exemption
-        if manager is None:
-            lasting = _rule_file(node, rule, exemption, change.summary)
-        elif is_bypass:
+        if change.summary:
             lasting = _general_advice(manager)
-        elif manager is Manager.FAIL2BAN and exemption is not None:
+        elif manager is Manager.FAIL2BAN and change.exemption is not None:
             text = f"exempt the peers from the bans in {rule.chain}; {manager.note}"
             lasting = replace(_general_advice(manager), text=text, owner=SettingOwner.FAIL2BAN)
         else:
-            specific = _for_manager(manager, node, rule, hooks, exemption, paths)
+            specific = _for_manager(manager, node, rule, hooks, change.exemption, paths)
             lasting = specific or _general_advice(manager)
         changes.append(replace(change, lasting=lasting))
     return changes
@@ -183,52 +177,3 @@ def _docker(exemption: Exemption) -> LastingChange | None:
         owner=SettingOwner.DOCKER,
         note="Docker does not save this chain, so run the commands from ExecStartPost of docker.service",
     )
-
-
-def _rule_file(node: RecordedNode, rule: RuleLine, exemption: Exemption | None, bypass: str) -> LastingChange:
-    """Return the change to the file that loads a rule at boot. ``bypass`` describes the repair of NAT."""
-    effect = "translates" if bypass else "drops"
-    if exemption is not None:
-        action = f"add these lines before the other rules of chain {rule.chain}"
-        tool = exemption.chain.tool
-        lines = _file_rules(exemption, rule.chain)
-    else:
-        removal = "remove the rule" if rule.is_rule else f"set the policy of {rule.chain} to accept"
-        action = bypass or removal
-        tool = rule.tool
-        lines = ()
-    without_back_end = tool.partition("-")[0]  # For example, iptables-nft reads the files of iptables.
-    for path, file_lines in node.files(RULE_FILES[without_back_end]).items():
-        for in_file in parse_rule_lines(tool, file_lines):
-            if _is_same_rule(in_file, rule):
-                return LastingChange(
-                    text=f"in {path}, whose line {in_file.line} {effect} the traffic, {action}",
-                    lines=lines,
-                    owner=SettingOwner.RULE_FILE,
-                    path=path,
-                    cited=(in_file.line,),
-                    undone_by=_RELOAD,
-                )
-    return LastingChange(
-        text=f"in the file or script that loads the firewall, {action}",
-        lines=lines,
-        undone_by=_RELOAD,
-        note="the owner of the rule is unknown, because no file in the input contains it",
-    )
-
-
-def _is_same_rule(in_file: RuleLine, running: RuleLine) -> bool:
-    """Return whether a line of a file creates a running rule or drop policy."""
-    if in_file.place != running.place:
-        return False
-    are_policies = not running.is_rule and not in_file.is_rule
-    if are_policies and Action.DROP in in_file.actions:
-        return True
-    return _words(in_file) == _words(running)
-
-
-def _words(rule: RuleLine) -> list[str]:
-    """Return the words of a rule that a file and the kernel's listing have in common."""
-    without_comment, _, _ = rule.bare.partition("#")
-    words = [word for word in without_comment.split() if word != "counter"]
-    return [word.strip('";') for word in words]

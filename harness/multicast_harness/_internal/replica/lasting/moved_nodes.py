@@ -10,7 +10,6 @@ from multicast_harness._internal.facts.names import join_names
 from ..kernel_state.daemon_files import COROSYNC, HOSTS, resolve_name
 from ..kernel_state.file_suspects import PROXMOX_COPY
 from ..kernel_state.model import LineEdit, StateClass, Suspect
-from .network import replace_address
 from .nodes import RecordedNode
 
 
@@ -60,8 +59,7 @@ def _moved(
     """Return one suspect for a ``missing`` address and for the ``files`` that name the ``new`` address."""
     name = missing.host
     # The reset ends with "ADDRESS dev INTERFACE".
-    old_with_prefix, _, interface = missing.reset.commands[0].argv[-3:]
-    old = ip_interface(old_with_prefix).ip
+    old = ip_interface(missing.reset.commands[0].argv[-3]).ip
     peer_names = join_names(peer.host.name for peer in peers)
     instructions = [suspect.reset.instruction for suspect in files]
     edits: list[LineEdit] = []
@@ -70,11 +68,10 @@ def _moved(
     edits_corosync_conf = any(edit.document == COROSYNC for edit in edits)
     path = COROSYNC if edits_corosync_conf else HOSTS
 
-    lasting = replace_address(node, interface, old=new, new=old_with_prefix)  # This reverses the move.
     hosts_file = node.state.documents.get(HOSTS, "")
     resolves_to_new = new in resolve_name(hosts_file, name).values()
     if edits_corosync_conf and resolves_to_new:
-        lasting = replace(lasting, text=f"{lasting.text}, and map {name} to {old} in {HOSTS}")
+        instructions.insert(0, f"map {name} to {old} in {HOSTS}")
 
     copy_destination = peer_names
     if edits_corosync_conf and node.files(PROXMOX_COPY):  # Proxmox VE distributes that copy to all nodes.
@@ -95,6 +92,5 @@ def _moved(
             instruction="; ".join(instructions),
             alternative=alternative,
             summary=f"move {name} back to {old}, correct its {path} and restart its corosync",
-            lasting=lasting,
         ),
     )

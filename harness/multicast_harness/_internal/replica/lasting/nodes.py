@@ -6,26 +6,18 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from typing import NamedTuple
 
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.facts.firewall import FirewallRules, FirewallZone
 from multicast_harness._internal.ingest.bundles import InputFileError, Member
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, join_network_files
-from multicast_harness._internal.ingest.configs.read import Configuration, read
+from multicast_harness._internal.ingest.bundles.file_sets import join_network_files
+from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.outputs.read import read as read_output
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.wire.membership import Address
 from ..kernel_state.comparison import HostNetworkState
 from ..kernel_state.model import HostState
-
-
-class BootNetwork(NamedTuple):
-    """The files that configure the interfaces of a host at boot, and their parsed form."""
-
-    files: NetworkFiles
-    configuration: Configuration
 
 
 @dataclass(frozen=True)
@@ -68,26 +60,15 @@ class RecordedNode:
                 return firewalls[0].zones if firewalls else ()
         return ()
 
-    @cached_property
-    def network(self) -> BootNetwork | None:
-        """The configuration of the interfaces, or None if the input has no usable network files."""
-        members = network_files(self.members)
-        if not members:
-            return None
-        files = join_network_files("", members)
-        if not files:
-            return None
-        configuration = read(files.text(), files.name)
-        if not configuration or not configuration.device.network:
-            return None
-        return BootNetwork(files, configuration)
-
     @property
     def configured_adapters(self) -> dict[Address, list[str]]:
         """The existing adapters that the network files put below each address."""
-        if self.network is None:
+        members = network_files(self.members)
+        files = join_network_files("", members) if members else None
+        configuration = read(files.text(), files.name) if files else None
+        if not configuration or not configuration.device.network:
             return {}
-        host = Host(name=self.host.name, device=self.network.configuration.device)
+        host = Host(name=self.host.name, device=configuration.device)
         adapters = {}
         for address in host.addresses:
             layers = host.device.network.stack(host.device.network.interfaces[address.interface])

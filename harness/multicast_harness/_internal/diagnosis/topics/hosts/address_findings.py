@@ -25,7 +25,7 @@ from multicast_harness._internal.facts.hosts import (
 from multicast_harness._internal.facts.names import join_names
 from .configured_state import missing_adapters
 from .host_paths import ClusterPath, ClusterStatus, Health, Peer, cluster_paths, is_stopped, ring_paths
-from .host_state import NO_ROUTE, Prefix, host_states
+from .host_state import NO_ROUTE, HostState, Prefix, host_states
 from .identities import find_mac_owner
 
 _STRICT = 1
@@ -159,12 +159,19 @@ def _worst(peers: list[Peer]) -> Health:
     return Health.BROKEN if any(peer.health is Health.BROKEN for peer in peers) else peers[0].health
 
 
+def _ring_names(host: HostState) -> list[str]:
+    """Return the names and addresses of all links in the node list of a host."""
+    names: list[str] = []
+    for config in host.all(CorosyncSettings):
+        names += (value for key, value in config.settings if key.endswith("_addr"))
+    return list(dict.fromkeys(names))
+
+
 def find_loopback_names(case: FactIndex) -> Iterator[Graded]:
     """Find host names in the node list that a node resolves to a loopback address."""
     status = case.derived(ClusterStatus)
     for host in case.derived(host_states).values():
-        settings = (pair for config in host.all(CorosyncSettings) for pair in config.settings)
-        for name in dict.fromkeys(value for key, value in settings if key.endswith("_addr")):
+        for name in _ring_names(host):
             address = host.resolve(name)
             if name in host.names and address is not None and address.is_loopback:
                 own = status.nodes[host.name]
@@ -303,12 +310,31 @@ def _route_change(
     ):
         direct = shell("{} dev {}", subnet, path.stack[0].name) if subnet else ""
         return ((f"{ip} route add {direct}",), (f"{ip} route del {direct}",)) if direct else ((), ())
+    if address := _spare_address(path, route):
+        target = shell("{} dev {}", address, route.interfaces[0])
+        return (f"ip address del {target}",), (f"ip address add {target}",)
     words = shell("{} {}", route.kind, route.destination).removeprefix("unicast ")
     words += shell(" via {}", route.gateway) if route.gateway else ""
     words += shell(" dev {}", route.interfaces[0]) if route.interfaces else ""
     words += shell(" table {}", route.table) if route.table != "main" else ""
     words += f" metric {route.metric}" if route.metric else ""
     return (f"{ip} route del {words}",), (f"{ip} route add {words}",)
+
+
+def _spare_address(path: ClusterPath, route: Route) -> Prefix | None:
+    """Return the address that creates a connected route, unless a gateway or corosync depends on it."""
+    host = path.host
+    if route.gateway or route.table != "main":
+        return None
+    for table in host.all(RouteTable):
+        if any(other.gateway and other.interfaces == route.interfaces for other in table.routes):
+            return None
+    in_use = {path.address, *map(host.resolve, _ring_names(host))}
+    addresses = []
+    for interface, prefix in host.addresses.values():
+        if (interface.name,) == route.interfaces and prefix.network == ip_network(route.destination):
+            addresses.append(prefix)
+    return addresses[0] if len(addresses) == 1 and addresses[0].ip not in in_use else None
 
 
 def find_reverse_path_failures(case: FactIndex) -> Iterator[Graded]:

@@ -22,8 +22,8 @@ from .kernel_checks import kernel_checks, lacks, shows
 from .model import Instructions
 
 _NOTE = (
-    "These commands correct the running state. The fault will return if a script or a program that this "
-    "fix does not edit has caused it."
+    "These commands correct the running state. The fault may return at the next boot if a script or a "
+    "program that this fix does not edit has caused it."
 )
 
 
