@@ -81,7 +81,8 @@ def with_second_address(address, subnet, routes=""):
         "ip -j address show": "",
         "ip -d address": link("eth1", address="10.0.0.3/24", mac="02:00:00:00:03:01")
         + link("br9", "bridge stp_state 0", address=address, mac="02:00:00:00:03:09"),
-        "ip route show table all": f"{routes}{subnet} dev br9 proto kernel scope link\n10.0.0.0/24 dev eth1 proto kernel scope link\n",
+        "ip route show table all": f"{routes}{subnet} dev br9 proto kernel scope link\n"
+        "10.0.0.0/24 dev eth1 proto kernel scope link\n",
         INTERFACES: f"auto br9\niface br9 inet static\n address {address}\n bridge_ports none\n"
         "auto eth1\niface eth1 inet static\n address 10.0.0.3/24\n",
     }
@@ -105,7 +106,6 @@ def test_address_of_the_default_route_stays_and_the_temporary_fix_is_not_written
     assert "10.0.0.99/24" in change.obstacles[0]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("entry", "message", "lines"),
     [
@@ -128,5 +128,5 @@ def test_unresolved_ring_name_gets_the_entry_of_the_peers(tmp_path, entry, messa
             f"2025-03-03T12:00:00+0000 n3 corosync[7]:   [MAIN  ] {message}\n"
         )
         overrides[3]["corosync-quorumtool -s"] = "Cannot initialize CMAP service\n"
-    case = diagnose_case(write_site(tmp_path, SPLIT, overrides), lab=False)
+    case = diagnose_case(write_site(tmp_path, SPLIT, overrides), within_s=0, lab=False)
     assert changed_lines(saved_patches(case.change)) == lines

@@ -69,7 +69,7 @@ def choose_fix(
     causes = causes_to_fix(reading)
     if ranking.needs is not None:
         diagnosed = peer_fix.with_usual_copies(diagnosed, ranking.site, reading)
-        diagnosed = [*diagnosed, *peer_fix.name_proposals(causes, ranking.site)]
+    diagnosed = [*diagnosed, *peer_fix.name_proposals(causes, ranking.site)]
     selection = _search(diagnosed, others, ranking, reading, simulation)
     for_first = [proposal for proposal in diagnosed if causes and causes[0] in proposal.causes]
     is_open = bool(for_first) and not _covers(selection, causes[0], ranking)

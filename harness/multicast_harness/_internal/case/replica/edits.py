@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.replica.kernel_state.daemon_files import (
@@ -53,10 +54,15 @@ def usual_host_names(hosts: Sequence[str], members: Sequence[Member]) -> list[Fi
     for member in members:
         files.setdefault(member.host, []).append(member)
     states = {host: read_daemon_files(host, own) for host, own in files.items() if host}
+    # The documents of a host lack its corosync.conf if the address of a name in it is not recorded.
+    configurations = [state.documents[COROSYNC] for state in states.values() if COROSYNC in state.documents]
+    if not configurations:
+        return []
     corrections = []
     for host in sorted(states.keys() & hosts):
         peers = [state for name, state in states.items() if name != host]
-        corrections += [(each, each.reset) for each in file_suspects(states[host], peers, files[host])]
+        state = replace(states[host], documents={COROSYNC: configurations[0], **states[host].documents})
+        corrections += [(each, each.reset) for each in file_suspects(state, peers, files[host])]
     edits = host_edits(corrections, members)
     return [edit for edit in edits if isinstance(edit, FilePatch) and edit.path == HOSTS]
 

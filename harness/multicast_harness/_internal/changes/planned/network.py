@@ -19,6 +19,7 @@ from multicast_harness._internal.ingest.host_inputs import network_files
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.changes import HostCommands, ManualEdit
 from multicast_harness._internal.site.devices import STANDARD_MTU
+from multicast_harness._internal.site.host_settings.tools import Tool
 from ..needs.running_state import failed_profiles, recorded_interfaces
 from . import network_edits as edits
 from .files import NoPatchError, PlannedFiles, unknown_lines
@@ -168,7 +169,7 @@ class _NetworkEditor:
         if not self._try(partial(edits.removals, word=word), {key: ""}):
             return False
         is_last_address = key.name == "address" and all(other[:2] != key[:2] for other in self._settings)
-        if is_last_address and self.parsed.platform.name == "linux-ifupdown":
+        if is_last_address and Tool.IFUPDOWN in self.parsed.device.tooling.candidates:
             # Unlike ifupdown2, ifupdown does not start a static interface that has no address.
             self._try(partial(edits.manual_method, interface=key.interface), {})
         return True

@@ -71,7 +71,7 @@ def with_file_changes(site: Site, suspect: Suspect, repair: DeviceChange) -> Dev
     edit = HostCommands(device=suspect.host, commands=commands, undo=undo)
     applied = apply_change(SiteChange(edits=(edit,)), site)
     if applied.problems:
-        text = f"correct the file or script that creates this setting, or else {_MAY_RETURN}"
+        text = f"correct any file or script that creates this setting, or else {_MAY_RETURN}"
         lasting = LastingChange(text=text, note=f"the fix has no patch: {'; '.join(applied.problems)}")
     elif patches := saved_patches(applied):
         lasting = LastingChange(
