@@ -69,6 +69,7 @@ def choose_fix(
     causes = causes_to_fix(reading)
     if ranking.needs is not None:
         diagnosed = peer_fix.with_usual_copies(diagnosed, ranking.site, reading)
+        diagnosed = [*multicast_fixes.corrected_querier_hooks(ranking.needs, causes), *diagnosed]
     diagnosed = [*diagnosed, *peer_fix.name_proposals(causes, ranking.site)]
     selection = _search(diagnosed, others, ranking, reading, simulation)
     for_first = [proposal for proposal in diagnosed if causes and causes[0] in proposal.causes]

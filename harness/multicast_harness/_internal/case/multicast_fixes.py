@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
@@ -10,8 +10,10 @@ from ..changes.needs.lost_multicast import shows_lost_multicast
 from ..changes.needs.state import SiteState, link_addresses
 from ..changes.planned.files import NoPatchError, PlannedFiles
 from ..changes.planned.unicast import change_transport, unicast_transports
-from ..diagnosis.cause_types import Cause, Level
+from ..diagnosis.cause_types import Cause, FaultSite, Level
+from ..diagnosis.ranking import cited_facts
 from ..diagnosis.topics.simulation import QUERIER_CAUSES
+from ..facts.snooping import FailedQuerierHook
 from ..ingest.draft.hosts.uplinks import uplink_at
 from ..site.changes import HostCommands
 from .change import propose
@@ -44,6 +46,16 @@ def switch_queriers(needs: SiteNeeds, causes: Sequence[Cause], simulation: Simul
         yield Proposal(fix=fix, causes=lacking)
 
 
+def corrected_querier_hooks(needs: SiteNeeds, causes: Sequence[Cause]) -> Iterator[Proposal]:
+    """Yield the querier that some nodes were meant to have. Its patch replaces their failing hooks."""
+    for cause in causes:
+        hosts = sorted({fact.where for fact in cited_facts(cause) if isinstance(fact, FailedQuerierHook)})
+        for proposal in _bridge_queriers(
+            needs.state, hosts, "replace the failing line with a querier on the bridge"
+        ):
+            yield replace(proposal, causes=(cause,), origin=FaultSite(host=hosts[0]))
+
+
 def workarounds(
     needs: SiteNeeds, causes: Sequence[Cause], diagnosed: Sequence[Proposal] = ()
 ) -> Iterator[Proposal]:
@@ -64,7 +76,7 @@ def workarounds(
         return
     proposals: list[Proposal] = []
     if needs.unmet:  # Otherwise, the needs cannot show whether a querier helps.
-        proposals += _bridge_queriers(state)
+        proposals += _bridge_queriers(state, state.files, "enable the querier of the bridge")
     on_switches = [cause for cause in avoided if cause.key in _ON_SWITCHES]
     has_repair = any(each.moves and cause in each.causes for each in diagnosed for cause in on_switches)
     if not has_repair and (needs.unmet or is_observed or avoided[0].key == _FILTERED):
@@ -85,13 +97,13 @@ def with_preferred_fix(workaround: Proposal, diagnosed: Sequence[Proposal]) -> P
     return workaround
 
 
-def _bridge_queriers(state: SiteState) -> Iterator[Proposal]:
-    """Yield a querier on each bridge below a ring address, so that one remains if a node fails."""
+def _bridge_queriers(state: SiteState, nodes: Collection[str], text: str) -> Iterator[Proposal]:
+    """Yield a querier on the bridge below the ring address of each of some nodes."""
     edits = []
     for node, config in state.files.items():
         configuration, address = state.hosts[node].configuration, link_addresses(config, node).get(0)
         uplink = uplink_at([configuration], str(address)) if configuration and address else None
-        if uplink is not None and uplink.bridge is not None:
+        if node in nodes and uplink is not None and uplink.bridge is not None:
             start = f"ip link set dev {uplink.bridge.name} type bridge"
             # A bridge sends no queries while its snooping is disabled.
             commands, undo = [f"{start} mcast_snooping 1"], []
@@ -101,7 +113,6 @@ def _bridge_queriers(state: SiteState) -> Iterator[Proposal]:
             edits.append(HostCommands(device=node, commands=tuple(commands), undo=tuple(reversed(undo))))
     if not edits:
         return
-    text = "enable the querier of the bridge"
     proposal = propose(f"{text} on {describe_nodes([edit.device for edit in edits], state.files)}", edits)
     steps = (FixStep(device=edit.device, text=text, commands=edit.commands, undo=edit.undo) for edit in edits)
     yield replace(proposal, fix=replace(proposal.fix, steps=tuple(steps)))

@@ -18,6 +18,7 @@ from ..facts.hosts import KnetLink
 from ..facts.log_context import Severity
 from ..facts.logs import EventKind, LogEvent
 from ..facts.names import join_names
+from ..facts.snooping import FailedQuerierHook
 from ..health.symptom import Symptom
 from ..reporting.summary import Summary
 from .presentation.content import CaseFix, CoincidingEvent
@@ -273,6 +274,10 @@ def _is_only_predicted(cause: Cause) -> bool:
 def _clause(cause: Cause) -> str:
     """Return the title of a cause as a clause that does not deny a querier which the input shows."""
     if cause.key == "snooping-without-querier":
+        if hooks := sorted(
+            {fact.describe() for fact in cited_facts(cause) if isinstance(fact, FailedQuerierHook)}
+        ):
+            return f"{_CLAUSES.get(cause.title, cause.title)}: {join_names(hooks)}"
         for evidence in cause.against:
             if any(isinstance(fact, Snooping) and fact.querier for fact in evidence.facts):
                 return "group memberships expire on a snooping switch, although a querier is enabled"

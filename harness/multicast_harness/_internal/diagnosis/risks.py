@@ -10,10 +10,14 @@ memberships may be about to expire, so the risk makes the result unverified.
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from itertools import takewhile
 
-from ..facts.hosts import Bond, KnetLink, TotemCounters
-from ..facts.logs import NodeLog
+from ..facts import Snooping, TotemSettings
+from ..facts.gaps import Gap, GapKind
+from ..facts.hosts import Bond, ConfiguredInterface, KnetLink, TotemCounters
+from ..facts.logs import EventKind, NodeLog
 from ..facts.patterns import EXPIRY_RANGE_S
 from ..facts.snooping import NoQuerier, QuerierSeen, RouterPorts
 from ..facts.switch_state import LastConfigured, SwitchClock
@@ -25,8 +29,10 @@ from .incidents.current_state import collection_time, is_whole_now
 from .ranking import cited_facts
 from .review.health import shows_all_members
 from .rule_types import Weight
+from .topics.hosts.host_paths import ClusterPath, ring_paths
 from .topics.hosts.host_state import host_states
-from .topics.multicast.probe_findings import find_long_loss_free_run
+from .topics.multicast.bridge_queriers import queries_cluster
+from .topics.multicast.probe_findings import find_long_loss_free_run, is_link_local_alias
 from .topics.simulation import QUERIER_CAUSES
 
 _ZERO_SOURCE = "querier-zero-source"
@@ -58,7 +64,7 @@ def as_risk(cause: Cause, case: FactIndex) -> Cause:
 
 def _is_old(cause: Cause, case: FactIndex) -> bool:
     """Return whether the input shows that a cause has existed for long enough to expire the memberships."""
-    if find_long_loss_free_run(case) is not None:
+    if find_long_loss_free_run(case) is not None or _queriers_since_boot(cause, case):
         return True
     interval_s = _membership_interval_s(case)
     cited = cited_facts(cause)
@@ -70,6 +76,54 @@ def _is_old(cause: Cause, case: FactIndex) -> bool:
     # Any snooping switch or bridge may have been the querier. The input has no dates for a host's settings.
     devices = {fact.where for fact in (*cited, *case.snooping_switches)}
     return all(_configuration_age_s(device, case) >= 2 * interval_s for device in devices)
+
+
+def assumed_querier_ages(case: FactIndex, causes: Iterable[Cause]) -> Iterator[Gap]:
+    """Yield an assumption for each risk that counts as old because the hosts create it at boot."""
+    for cause in causes:
+        if cause.is_risk and (bridges := _queriers_since_boot(cause, case)):
+            reason = "the querier is assumed to have run since the last logged start of the network"
+            yield Gap(kind=GapKind.GUESS, reason=reason, at=bridges[0].at)
+
+
+def _queriers_since_boot(cause: Cause, case: FactIndex) -> list[ConfiguredInterface]:
+    """Return the bridges that query from 0.0.0.0, if all of them start with a ring that depends on them."""
+    if cause.key != _ZERO_SOURCE:
+        return []
+    started = {}
+    for path in ring_paths(case):
+        if not _needs_memberships(path, case) or _was_reconfigured(path, case):
+            continue
+        # The queries of a bridge do not reach a VLAN interface on top of it.
+        layers = [layer.name for layer in takewhile(lambda layer: layer.kind != "vlan", path.stack)]
+        for configured in path.host.all(ConfiguredInterface):
+            if configured.has_querier and configured.name in layers:
+                started[f"{configured.name} of {path.host.name}"] = configured
+    cited = {fact.where for fact in cited_facts(cause) if isinstance(fact, Snooping)}
+    return [started[name] for name in sorted(cited)] if cited <= started.keys() else []
+
+
+def _needs_memberships(path: ClusterPath, case: FactIndex) -> bool:
+    """Return whether a link uses an IPv4 group that switches do not flood, and no log contradicts that."""
+    if any(settings.transport not in {"", "udp"} for settings in case.all(TotemSettings)):
+        return False
+    for link in case.traffic.links:
+        is_flooded = link.group.startswith(("broadcast", "224.0.0.")) or is_link_local_alias(link.group)
+        if str(link.number) == path.link and is_flooded:
+            return False
+    return path.prefix is not None and path.prefix.version == 4
+
+
+def _was_reconfigured(path: ClusterPath, case: FactIndex) -> bool:
+    """Return whether a host has reloaded its network too recently for the memberships to have expired."""
+    interfaces = {"", *(layer.name for layer in path.stack)}
+    for log in path.host.all(NodeLog):
+        since_s = (log.collected_s or log.last_s or 0.0) - 2 * _membership_interval_s(case)
+        for event in log.events:
+            is_start = event.kind is EventKind.NETWORK_STARTED and event.interface in interfaces
+            if is_start and (event.last_s or event.time_s or since_s) >= since_s:
+                return True
+    return False
 
 
 def _configuration_age_s(switch: str, case: FactIndex) -> float:
@@ -100,7 +154,9 @@ def _membership_interval_s(case: FactIndex) -> float:
 def _why_outlived(cause: Cause, case: FactIndex) -> str:
     """Return the evidence that memberships last despite a cause, or an empty string."""
     # A filter that drops the queries of a known querier cannot have been harmless, so it must be new.
-    has_querier = bool(case.queriers) or any(switch.querier for switch in case.snooping_switches)
+    has_querier = bool(case.queriers) or any(
+        queries_cluster(case, switch) for switch in case.snooping_switches
+    )
     if cause.key not in EXPIRY_CAUSES or (cause.key in _IGMP_FILTERS and has_querier):
         return ""
     period_s = case.derived(proven_multicast_period_s)

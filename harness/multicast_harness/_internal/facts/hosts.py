@@ -68,6 +68,7 @@ class ConfiguredInterface(DescribedFact):
     addresses: tuple[str, ...] = ()
     port_vlans: tuple[int, ...] = field(default=(), repr=False)
     depends_on_dhcp: bool = field(default=False, repr=False)
+    has_querier: bool = field(default=False, repr=False)
 
     def describe(self) -> str:
         """Describe the kind of the interface and the interfaces below it."""

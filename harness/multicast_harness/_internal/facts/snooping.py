@@ -157,6 +157,18 @@ class Snooping(DescribedFact):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class FailedQuerierHook(DescribedFact):
+    """A hook in the stanza of ``interface`` that fails to enable a querier. ``reason`` is a clause."""
+
+    interface: str
+    reason: str
+
+    def describe(self) -> str:
+        """Describe the hook and the reason for its failure."""
+        return f"the querier line of {self.interface} has no effect, because {self.reason}"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Members(DescribedFact):
     """The fact that a group has members on the listed switch ports.
 

@@ -32,8 +32,9 @@ from multicast_harness._internal.site_options import SiteOptions
 from multicast_harness._internal.terminal import replace_unprintable
 from . import cluster, firewalld, firewalls
 from .files import NoPatchError, PlannedFiles
+from .hooks import remove_failed_hooks
 from .network import patch_network, with_bond_name
-from .network_settings import describe_settings
+from .network_settings import describe_settings, wanted_settings
 from .running_state import collected_files, correct_kernel_state, restore_running_state
 from .switches import check_commands
 
@@ -162,5 +163,6 @@ def _make_permanent(files: PlannedFiles, edit: HostCommands) -> str:
     if live := restore_running_state(files, edit.device, of_network, undo):
         summary = f"run `{'; '.join(live)}` on {edit.device}, whose files need no edit"
         return summary if of_network == commands else ""
+    remove_failed_hooks(files, edit.device, wanted_settings(of_network, undo))
     changed = patch_network(files, edit.device, of_network, undo)
     return describe_settings(changed, edit.device) if of_network == commands else ""

@@ -17,6 +17,7 @@ from multicast_harness._internal.net.protocols.firewall.rules import FirewallRul
 from multicast_harness._internal.net.protocols.firewall.set_matching import History, Matcher
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets import HIDDEN
+from multicast_harness._internal.site.devices import Device, IneffectiveHook
 from multicast_harness._internal.site.firewall import IP_TOOLS, RuleLine
 from multicast_harness._internal.site.scripts.kernel_commands import (
     KernelCommand,
@@ -29,7 +30,7 @@ from multicast_harness._internal.site.scripts.startup_lines import (
 )
 from .files import NoPatchError, PlannedFiles
 from .network import configured_network, host_network_files
-from .network_settings import Argv
+from .network_settings import Argv, Settings
 
 
 def remove_hooks(files: PlannedFiles, host: str, live: KernelCommand) -> None:
@@ -47,6 +48,28 @@ def remove_hooks(files: PlannedFiles, host: str, live: KernelCommand) -> None:
         for hook in reversed(hooks):
             if is_covered(hook, [live]):
                 _remove(files, host, member, hook)
+
+
+def remove_failed_hooks(files: PlannedFiles, host: str, wanted: Settings) -> None:
+    """Remove the hooks that are meant to make the ``wanted`` settings, but fail at boot."""
+    device = configured_network(files, host).device
+    failed = [hook.command for hook in device.ineffective_hooks.values() if _is_attempt(hook, device, wanted)]
+    for member in host_network_files(files, host):
+        lines = files.text(member).split("\n")
+        for hook in reversed(_hooks(files, member)):
+            if hook.only_command in failed and HIDDEN not in lines[hook.last - 1]:
+                _remove(files, host, member, hook)
+
+
+def _is_attempt(hook: IneffectiveHook, device: Device, wanted: Settings) -> bool:
+    """Return whether a hook sets a wanted value, in the stanza of its interface or of one above or below."""
+    network = device.network
+    for key, value in wanted.items():
+        if hook.command.settings == {key.name: value}:
+            for top in network.interfaces.values():
+                if {key.interface, hook.stanza} <= {layer.name for layer in network.stack(top)}:
+                    return True
+    return False
 
 
 def repeat_exception(files: PlannedFiles, host: str, live: KernelCommand) -> None:

@@ -29,6 +29,7 @@ from ..fact_index import FactIndex
 from ..incidents.context import find_activities
 from ..ranking import cited_facts
 from ..removals import NodeLists
+from ..risks import assumed_querier_ages
 from ..topics.corosync.contradictions import find_contradictions
 from ..topics.firewall.firewall_findings import BRIDGE_FILTERS, firewall_gaps
 from ..topics.firewall.firewalls import drops_cluster_traffic, is_superseded
@@ -97,7 +98,7 @@ def review(facts: Iterable[f.Fact], causes: Sequence[Cause], gaps: Iterable[Gap]
     found += () if faults else find_contradictions(case)
     located = {site.host for cause in faults for site in cause.sites}
     found += host_gaps(case, located, {fact for cause in faults for fact in cited_facts(cause)})
-    guessed += settled_deviations(case)
+    guessed += (*settled_deviations(case), *assumed_querier_ages(case, causes))
     found += degradation_gaps(case, faults)
     found += () if faults else _possibly_new_risks(case, causes)
     return Review(

@@ -21,6 +21,7 @@ from multicast_harness._internal.facts import (
 )
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.hosts import ConfiguredInterface
+from multicast_harness._internal.facts.snooping import FailedQuerierHook
 from multicast_harness._internal.facts.traffic import (
     ClusterLayout,
     ConfiguredLink,
@@ -99,6 +100,10 @@ def host_facts(found: Configuration) -> Iterator[Fact]:
                 where=device.host, at=at, group=tunnel.group, interface=tunnel.name, via=tunnel.over
             )
     yield from _configured_interfaces(device, places)
+    for number, hook in device.ineffective_hooks.items():
+        if hook.command.settings.get("mcast_querier") == "1":
+            at = Place(source=found.ledger.source, line=number)
+            yield FailedQuerierHook(where=device.host, at=at, interface=hook.stanza, reason=hook.reason)
 
 
 def _configured_interfaces(device: Device, places: _Places) -> Iterator[ConfiguredInterface]:
@@ -127,6 +132,7 @@ def _configured_interfaces(device: Device, places: _Places) -> Iterator[Configur
             mtu=interface.mtu,
             addresses=tuple(addresses.get(name, ())),
             depends_on_dhcp=depends_on_dhcp(device, name),
+            has_querier=name in device.bridges and bool(device.bridges[name].querier.is_on),
             port_vlans=((port.vlan,) if port.vlan else vlans(port.allowed) or ()) if port else (),
         )
         if fact.members or fact.vlan or fact.mtu or fact.addresses or fact.port_vlans:

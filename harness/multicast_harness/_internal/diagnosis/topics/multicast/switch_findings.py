@@ -21,6 +21,7 @@ from multicast_harness._internal.facts import (
 )
 from multicast_harness._internal.facts.names import join_names
 from ..hosts.host_paths import cluster_paths, has_known_path
+from .bridge_queriers import failed_ring_hooks, queries_cluster
 from .probe_findings import is_link_local_alias
 
 _RESPONSE_S = 10.0
@@ -106,7 +107,7 @@ def find_local_querier_enabled(case: FactIndex) -> RuleFinding | None:
     querying = [
         switch
         for switch in case.all(Snooping)
-        if switch.querier
+        if queries_cluster(case, switch)
         and switch.where not in inactive
         and (switch.on is not False or switch.is_router)
         and switch.family is case.family
@@ -116,6 +117,15 @@ def find_local_querier_enabled(case: FactIndex) -> RuleFinding | None:
     return make_finding(
         f"the querier is enabled on {join_names(switch.where or 'a switch' for switch in querying)}", querying
     )
+
+
+def find_failed_querier_hooks(case: FactIndex) -> RuleFinding | None:
+    """Find the querier lines that have no effect, if the cluster has a symptom and no other known querier."""
+    if not case.has_symptoms or case.queriers or find_local_querier_enabled(case):
+        return None
+    hooks = failed_ring_hooks(case)
+    text = f"on {join_names(hook.where for hook in hooks)}, {join_names(hook.describe() for hook in hooks)}"
+    return make_finding(text, hooks)
 
 
 def find_querier_not_configured(case: FactIndex) -> RuleFinding | None:
@@ -157,7 +167,7 @@ def find_flooding_switches(case: FactIndex) -> RuleFinding | None:
 
 def find_linux_only_snooping(case: FactIndex) -> RuleFinding | None:
     """Detect that the only known snooping switches are Linux bridges without their own querier."""
-    if any(not switch.linux or switch.querier for switch in case.snooping_switches):
+    if any(not switch.linux or queries_cluster(case, switch) for switch in case.snooping_switches):
         return None
     bridges = join_names(switch.where for switch in case.snooping_switches)
     return make_finding(
@@ -195,7 +205,9 @@ def find_zero_source_queries(case: FactIndex) -> RuleFinding | None:
 
 def find_zero_source_bridges(case: FactIndex) -> RuleFinding | None:
     """Find Linux bridges whose querier is enabled but sends from 0.0.0.0 instead of the bridge's address."""
-    zero = [switch for switch in case.snooping_switches if switch.querier and switch.zero_source]
+    zero = [
+        switch for switch in case.snooping_switches if switch.zero_source and queries_cluster(case, switch)
+    ]
     return make_finding(
         f"the querier on {join_names(switch.where for switch in zero)} sends queries from 0.0.0.0", zero
     )
@@ -283,7 +295,7 @@ def _query_intervals(case: FactIndex) -> Iterator[tuple[float, Snooping | Querie
     intervals += [
         (switch.query_interval_s, switch)
         for switch in case.snooping_switches
-        if switch.querier and switch.query_interval_s is not None
+        if queries_cluster(case, switch) and switch.query_interval_s is not None
     ]
     for every_s, querier in sorted(intervals, key=lambda pair: -pair[0]):
         for switch in case.snooping_switches:
