@@ -8,9 +8,11 @@ from multicast_harness._internal.case.replica.fix_steps import fix_steps, fix_te
 from multicast_harness._internal.engine.netns.workloads.paths import Path
 from multicast_harness._internal.ingest.bundles import Inputs, Member, Snapshot
 from multicast_harness._internal.ingest.bundles.catalogue import file_kind
+from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.replica.kernel_state.daemon_files import COROSYNC
 from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.replica.kernel_state.model import SettingOwner
+from multicast_harness._internal.replica.lasting.completion import with_file_changes
 from multicast_harness._internal.site.linux_commands import check_command
 
 from support.sites.recorded_documents import NFT, SAVE, corosync, nft
@@ -29,8 +31,8 @@ CONNECTED = (
 )
 
 
-def compare(*hosts):
-    """Return three recorded hosts. Each has a plain adapter by default, and an N stands for its number."""
+def inputs(*hosts):
+    """Return three hosts. Each has a plain adapter by default, and an N stands for its number."""
     members, snapshots = [], []
     for number, outputs in enumerate((*hosts, {}, {})[:3], 1):
         snapshot = Snapshot(name=f"n{number}", format="sosreport", host=f"n{number}")
@@ -38,12 +40,28 @@ def compare(*hosts):
         for name, text in (plain() | outputs).items():
             path = name if name.startswith("/") else ""
             origin = {"host": snapshot.host, "snapshot": snapshot, "kind": file_kind(path)}
-            member = Member(name=f"n{number}/{name}", opener=None, command=name, path=path, **origin)
+            member = Member(
+                name=f"n{number}/{name}", opener=None, command="" if path else name, path=path, **origin
+            )
             members.append(
                 member.with_text(text.replace(":0N:", f":0{number}:").replace(".1N", f".1{number}"))
             )
-    inputs = Inputs(members=tuple(members), snapshots=tuple(snapshots))
-    return Snapshots(inputs).compare({name: [address] for name, address in ADDRESSES.items()})
+    return Inputs(members=tuple(members), snapshots=tuple(snapshots))
+
+
+def compare(*hosts):
+    return Snapshots(inputs(*hosts)).compare({name: [address] for name, address in ADDRESSES.items()})
+
+
+def lasting_change(*hosts, command=""):
+    """Return the lasting form of the first repair of n1 whose commands contain a text."""
+    for suspect in compare(*hosts)[0].suspects:
+        for repair in repairs(suspect) if suspect.repairs else [suspect.reset]:
+            if command in "; ".join(commands(repair)):
+                return with_file_changes(
+                    Site(inputs=inputs(*hosts), given=(), arguments=("site",)), suspect, repair
+                ).lasting
+    raise AssertionError(f"no repair contains {command}")
 
 
 def repairs(suspect):
@@ -152,49 +170,41 @@ ACCEPT = "-s 10.0.0.12,10.0.0.13 -p udp --dport 5405 -j ACCEPT"
 
 
 @pytest.mark.parametrize(
-    ("outputs", "owner", "cited", "line"),
+    ("outputs", "owner", "line"),
     [
         (
             {SAVE: chains("INPUT -j ufw-user-input", f"ufw-user-input {UDP_DROP}")},
             SettingOwner.UFW,
-            (),
             "ufw prepend allow in proto udp from 10.0.0.12 to any port 5405",
         ),
         (
             {SAVE: chains("INPUT -j ufw-before-input", f"ufw-before-input {UDP_DROP}")},
             SettingOwner.UFW,
-            (),
             f"-A ufw-before-input {ACCEPT}",
         ),
         (
             {SAVE: chains("FORWARD -j DOCKER-USER", "DOCKER-USER -j RETURN", policy="DROP")},
             SettingOwner.DOCKER,
-            (),
             f"iptables-nft -I DOCKER-USER {ACCEPT}",
         ),
         (
             {SAVE: chains(f"INPUT {UDP_DROP}"), "/etc/iptables/rules.v4": chains(f"INPUT {UDP_DROP}")},
-            SettingOwner.RULE_FILE,
-            (3,),
-            f"-A INPUT {ACCEPT}",
+            SettingOwner.FILES,
+            f"+ -A INPUT {ACCEPT}",
         ),
         (
             {
                 NFT: nft("udp dport 5405 drop"),
                 "/etc/nftables.conf": "\n" + nft("udp dport 5405 counter drop"),
             },
-            SettingOwner.RULE_FILE,
-            (5,),
-            "ip saddr { 10.0.0.12, 10.0.0.13 } udp dport 5405 accept",
+            SettingOwner.FILES,
+            "+ ip saddr { 10.0.0.12, 10.0.0.13 } udp dport 5405 accept",
         ),
-        ({SAVE: chains(f"INPUT {UDP_DROP}")}, SettingOwner.UNKNOWN, (), f"-A INPUT {ACCEPT}"),
     ],
 )
-def test_exemption_is_written_for_the_owner_of_the_rule(outputs, owner, cited, line):
-    changes = repairs(compare(outputs)[0].suspects[0])
-    lasting = next(change.lasting for change in changes if change.exemption.openings[0].ports)
-    assert (lasting.owner, lasting.cited, lasting.lines[0]) == (owner, cited, line)
-    assert all(change.lasting for change in changes)
+def test_exemption_is_written_for_the_owner_of_the_rule(outputs, owner, line):
+    lasting = lasting_change(outputs, command="5405")
+    assert (lasting.owner, lasting.lines[0]) == (owner, line)
 
 
 def routed(routes, rules="", **others):
@@ -209,63 +219,59 @@ HOOK = "  post-up ip route add 10.0.0.12/32 via 10.0.0.1\n"
 
 
 @pytest.mark.parametrize(
-    ("outputs", "owner", "cited", "lines"),
+    ("outputs", "lines"),
     [
-        (
-            plain(mtu=1200) | {INTERFACES: f"{STANZA}  mtu 1200\n"},
-            SettingOwner.NETWORK_FILE,
-            (4,),
-            ("mtu 1500",),
-        ),
-        (plain(mtu=1200) | {INTERFACES: f"{STANZA}  mtu 1500\n"}, SettingOwner.NETWORK_FILE, (), None),
-        (plain(mtu=1200) | {INTERFACES: STANZA}, SettingOwner.UNKNOWN, (), ()),
-        (plain(mtu=1200), SettingOwner.UNKNOWN, (), ()),
-        (plain(address="") | {INTERFACES: STANZA}, SettingOwner.NETWORK_FILE, (), None),
+        (plain(mtu=1200) | {INTERFACES: f"{STANZA}  mtu 1200\n"}, ("- mtu 1200", "+ mtu 1500")),
+        (plain(mtu=1200) | {INTERFACES: f"{STANZA}  mtu 1500\n"}, ()),
+        (plain(mtu=1200) | {INTERFACES: STANZA}, ()),
+        (plain(address="") | {INTERFACES: STANZA}, ()),
         (
             plain(address="10.0.0.1N/32") | {INTERFACES: STANZA.replace("/24", "/32")},
-            SettingOwner.NETWORK_FILE,
-            (3,),
-            ("address 10.0.0.11/24",),
+            ("- address 10.0.0.11/32", "+ address 10.0.0.11/24"),
         ),
-        (DETOUR | {INTERFACES: STANZA + HOOK}, SettingOwner.NETWORK_FILE, (4,), ()),
-        (DETOUR | {INTERFACES: f"{STANZA}#{HOOK}"}, SettingOwner.UNKNOWN, (), ()),
+        (DETOUR | {INTERFACES: STANZA + HOOK}, (f"- {HOOK.strip()}",)),
+        (DETOUR | {INTERFACES: f"{STANZA}#{HOOK}"}, ()),
         (
-            TTL | {"/etc/sysctl.d/9.conf": "# TTL\nnet/ipv4/ip_default_ttl=1\n"},
-            SettingOwner.SYSCTL_FILE,
-            (2,),
-            ("net.ipv4.ip_default_ttl = 64",),
+            TTL
+            | {
+                "/etc/sysctl.d/1.conf": "net.ipv4.ip_default_ttl=2\n",
+                "/etc/sysctl.d/9.conf": "net/ipv4/ip_default_ttl=1\n",
+            },
+            ("- net/ipv4/ip_default_ttl=1", "+ net/ipv4/ip_default_ttl=64"),
         ),
-        (TTL | {"/etc/sysctl.conf": "net.ipv4.ip_default_ttl = 64\n"}, SettingOwner.SYSCTL_FILE, (1,), None),
+        (TTL | {"/etc/sysctl.conf": "net.ipv4.ip_default_ttl = 64\n"}, ()),
     ],
 )
-def test_setting_is_compared_with_its_file(outputs, owner, cited, lines):
-    lasting = compare(outputs)[0].suspects[0].reset.lasting
-    assert (lasting.owner, lasting.cited) == (owner, cited)
-    assert (lasting.lines if lasting.is_needed else None) == lines
+def test_lasting_change_quotes_the_patch_of_the_effective_line(outputs, lines):
+    lasting = lasting_change(outputs)
+    assert (lasting.lines, lasting.is_needed) == (lines, bool(lines))
+    assert all(line[2:] in lasting.text for line in lines)
+
+
+@pytest.mark.parametrize("outputs", [plain(mtu=1200), {SAVE: chains(f"INPUT {UDP_DROP}")}])
+def test_owner_is_unknown_without_the_files_of_the_host(outputs):
+    lasting = lasting_change(outputs)
+    assert (lasting.owner, lasting.is_needed, lasting.lines) == (SettingOwner.UNKNOWN, True, ())
 
 
 @pytest.mark.parametrize(
-    ("running", "configured", "cited", "lines"),
+    ("running", "configured", "lines"),
     [
-        (bonded(vlan=31), BOND.format(1, 31), (7,), ("vlan-id 30",)),
-        (bonded(mode="balance-rr"), BOND.format(0, 30), (4,), ("bond-mode active-backup",)),
-        (bonded(mode="balance-rr"), BOND.format(1, 30), (), None),
+        (bonded(vlan=31), BOND.format(1, 31), ("- vlan-id 31", "+ vlan-id 30")),
+        (bonded(mode="balance-rr"), BOND.format(0, 30), ("- bond-mode 0", "+ bond-mode active-backup")),
+        (bonded(mode="balance-rr"), BOND.format(1, 30), ()),
     ],
 )
-def test_recreated_interface_is_compared_with_its_file(running, configured, cited, lines):
-    lasting = compare(running | {INTERFACES: configured}, bonded(), bonded())[0].suspects[0].reset.lasting
-    assert lasting.cited == cited
-    assert (lasting.lines if lasting.is_needed else None) == lines
+def test_recreated_interface_is_compared_with_its_file(running, configured, lines):
+    lasting = lasting_change(running | {INTERFACES: configured}, bonded(), bonded())
+    assert lasting.lines == lines
 
 
-@pytest.mark.parametrize(
-    ("listed", "cited", "lines"), [("5 7", (5,), ("bridge-vids 5 7 30-40",)), ("2-99", (), None)]
-)
-def test_missing_bridge_vlan_is_compared_with_its_file(listed, cited, lines):
+@pytest.mark.parametrize(("listed", "removed"), [("5 7", ("- bridge-vids 5 7",)), ("2-99", ())])
+def test_missing_bridge_vlan_is_compared_with_its_file(listed, removed):
     running = bridged("eno1  1 PVID Egress Untagged\n") | {INTERFACES: BRIDGE.format(listed)}
-    lasting = compare(running, bridged(), bridged())[0].suspects[0].reset.lasting
-    assert lasting.cited == cited
-    assert (lasting.lines if lasting.is_needed else None) == lines
+    lasting = lasting_change(running, bridged(), bridged())
+    assert (lasting.lines[:1], lasting.is_needed) == (removed, bool(removed))
 
 
 def vpn(route, rule="from all"):
@@ -329,40 +335,39 @@ def test_moved_node_gets_one_fix_for_its_address_and_its_file():
         COROSYNC: usual[COROSYNC].replace(".11", ".21").replace(": 7", ": 8"),
         INTERFACES: STANZA.replace(".1N", ".21"),
     }
-    host = compare(plain(address="10.0.0.21/24") | moved, usual, usual)[0]
+    hosts = plain(address="10.0.0.21/24") | moved, usual, usual
+    host = compare(*hosts)[0]
     (reset,) = [each.reset for each in host.suspects if each.reset.commands and each.reset.edits]
     assert commands(reset) == ["ip address add 10.0.0.11/24 dev eno1"]
     assert host.state.edited(reset.edits).files[COROSYNC].startswith(usual[COROSYNC])
-    assert (reset.lasting.cited, reset.lasting.lines) == ((3,), ("address 10.0.0.11/24",))
+    lasting = lasting_change(*hosts, command=commands(reset)[0])
+    assert lasting.lines == ("- address 10.0.0.21/24", "+ address 10.0.0.11/24")
     assert "10.0.0.21" in reset.alternative
 
 
 def test_lasting_change_of_a_moved_address_includes_the_corrected_prefix_length():
     outputs = {
         "ip -d address": link("eno1") + link("eno2", address="10.0.0.1N/25"),
-        INTERFACES: STANZA.replace("eno1", "eno2").replace("/24", "/25"),
+        INTERFACES: "auto eno1\niface eno1 inet manual\n"
+        + STANZA.replace("eno1", "eno2").replace("/24", "/25"),
     }
-    added = "ip address add 10.0.0.11/24 dev eno1"
-    host = compare(outputs)[0]
-    lasting = next(each.reset.lasting for each in host.suspects if added in commands(each.reset))
-    assert lasting.cited == (3,)
-    assert "10.0.0.11/24" in lasting.text
+    lasting = lasting_change(outputs, command="ip address add 10.0.0.11/24 dev eno1")
+    assert {"- address 10.0.0.11/25", "+ address 10.0.0.11/24"} <= set(lasting.lines)
 
 
-@pytest.mark.parametrize(("method", "cited"), [("auto", (7,)), ("manual", ())])
-def test_static_address_in_a_dhcp_profile_needs_a_lasting_change(method, cited):
+@pytest.mark.parametrize(
+    ("method", "lines"), [("auto", ("- method=auto", "+ method=manual")), ("manual", ())]
+)
+def test_static_address_in_a_dhcp_profile_needs_a_lasting_change(method, lines):
     profile = "[connection]\nid=eno1\ntype=ethernet\ninterface-name=eno1\n[ipv4]\naddress1=10.0.0.1N/24\n"
     files = {"/etc/NetworkManager/system-connections/eno1.nmconnection": f"{profile}method={method}\n"}
-    host = compare(plain(address="192.0.2.1/24") | files)[0]
-    added = "ip address add 10.0.0.11/24 dev eno1"
-    lasting = next(each.reset.lasting for each in host.suspects if added in commands(each.reset))
-    assert (lasting.is_needed, lasting.cited) == (bool(cited), cited)
+    lasting = lasting_change(plain(address="") | files, command="ip address add 10.0.0.11/24 dev eno1")
+    assert (lasting.lines, lasting.is_needed) == (lines, bool(lines))
 
 
 def test_policy_does_not_belong_to_fail2ban_although_its_chain_calls_a_jail():
     listing = chains("INPUT -p tcp -m tcp --dport 22 -j f2b-sshd", "f2b-sshd -j RETURN", policy="DROP")
-    (policy,) = compare({SAVE: listing, "/etc/iptables/rules.v4": listing})[0].suspects
-    assert repairs(policy)[0].lasting.owner is SettingOwner.RULE_FILE
+    assert lasting_change({SAVE: listing, "/etc/iptables/rules.v4": listing}).owner is SettingOwner.FILES
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ from ..ingest.configs.read import Configuration
 from ..ingest.draft.progress import named_switches
 from ..ingest.load import Site
 from ..secrets import redact
-from ..site.changes import FilePatch, SwitchCommands
+from ..site.changes import FilePatch, HostCommands, SwitchCommands
 from ..terminal import replace_unprintable
 from ..text import join_names
 from .proposals import ChosenFix
@@ -29,24 +29,31 @@ def describe_faulty_lines(fix: ChosenFix, causes: Sequence[Cause], site: Site) -
     for part in fix.parts:
         if part.origin is not None:
             at_fault.add(part.origin.switch or part.origin.host)
+            at_fault.update(edit.device for edit in part.fix.change.edits if isinstance(edit, HostCommands))
     citations: list[str] = []
+    hosts_by_line: dict[tuple[str, str], list[str]] = {}
     for edit in fix.change.edits:
         if isinstance(edit, FilePatch) and edit.device in at_fault:
-            citations += _patched_lines(edit, fix)
+            for line in _patched_lines(edit, fix):
+                hosts_by_line.setdefault(line, []).append(edit.device)
         elif isinstance(edit, SwitchCommands) and edit.device in at_fault and edit.file:
             citations += _switch_lines(edit, site)
+    citations += (
+        f"`{text}` ({join_names(hosts)}, {place})" for (text, place), hosts in hosts_by_line.items()
+    )
     if not 0 < len(citations) <= _MAX_LINES:
         return ""
     return replace_unprintable(f"The fix corrects {join_names(citations)}.")
 
 
-def _patched_lines(patch: FilePatch, fix: ChosenFix) -> Iterator[str]:
+def _patched_lines(patch: FilePatch, fix: ChosenFix) -> Iterator[tuple[str, str]]:
+    """Yield the text and the position of each line that a patch removes or replaces."""
     # If several copies of corosync.conf change, their higher version only serves to distribute the change.
     copies = sum(isinstance(edit, FilePatch) and edit.path == patch.path for edit in fix.change.edits)
     for hunk in patch.hunks:
         for number, text in enumerate(hunk.removed, hunk.start + 1):
             if text.strip() and not (copies > 1 and VERSION_SETTING.match(text)):
-                yield f"`{redact(text.strip())}` ({patch.device}, {patch.path or patch.file}:{number})"
+                yield redact(text.strip()), f"{patch.path or patch.file}:{number}"
 
 
 def _switch_lines(edit: SwitchCommands, site: Site) -> Iterator[str]:

@@ -53,7 +53,7 @@ def as_risk(cause: Cause, case: FactIndex) -> Cause:
     """Return a cause as a note if it does not affect the working cluster, and otherwise unchanged."""
     if not (cause.kind.fault and case.is_healthy):
         return cause
-    reason = _why_outlived(cause, case) or _why_unused(cause, case)
+    reason = _why_outlived(cause, case) or _why_unproven(cause, case) or _why_unused(cause, case)
     if not reason:
         return cause
     objection = Evidence(text=reason, facts=(), weight=Weight.AGAINST)
@@ -64,8 +64,10 @@ def as_risk(cause: Cause, case: FactIndex) -> Cause:
 
 def _is_old(cause: Cause, case: FactIndex) -> bool:
     """Return whether the input shows that a cause has existed for long enough to expire the memberships."""
-    if find_long_loss_free_run(case) is not None or _queriers_since_boot(cause, case):
+    if find_long_loss_free_run(case) is not None:
         return True
+    if _queriers_since_boot(cause, case):
+        return case.derived(proven_multicast_period_s) is not None
     interval_s = _membership_interval_s(case)
     cited = cited_facts(cause)
     if any(isinstance(fact, NoQuerier) and (fact.heard_for_s or 0) >= interval_s for fact in cited):
@@ -81,7 +83,7 @@ def _is_old(cause: Cause, case: FactIndex) -> bool:
 def assumed_querier_ages(case: FactIndex, causes: Iterable[Cause]) -> Iterator[Gap]:
     """Yield an assumption for each risk that counts as old because the hosts create it at boot."""
     for cause in causes:
-        if cause.is_risk and (bridges := _queriers_since_boot(cause, case)):
+        if cause.is_risk and not cause.may_be_new and (bridges := _queriers_since_boot(cause, case)):
             reason = "the querier is assumed to have run since the last logged start of the network"
             yield Gap(kind=GapKind.GUESS, reason=reason, at=bridges[0].at)
 
@@ -168,6 +170,15 @@ def _why_outlived(cause: Cause, case: FactIndex) -> str:
         f"the cluster has used multicast for {format_duration(period_s)} without a loss (memberships would "
         "have expired by now, unless the setting has just been changed)"
     )
+
+
+def _why_unproven(cause: Cause, case: FactIndex) -> str:
+    """Return the reason why the nodes' own queries from 0.0.0.0 may be harmless, or an empty string."""
+    if cause.key != _ZERO_SOURCE or not all(switch.linux for switch in case.snooping_switches):
+        return ""
+    if not any(interface.has_querier for interface in case.all(ConfiguredInterface)):
+        return ""
+    return "the cluster works, and the input shows no switch that could ignore such queries"
 
 
 def _why_unused(cause: Cause, case: FactIndex) -> str:

@@ -109,7 +109,8 @@ class NetworkChange:
             setting = change.setting
             host = self.before if change.kind == "removed" else self.after
             is_route = any(route.line == setting.line.number for route in host.routes)
-            if setting.is_used or is_route:
+            has_failed = change.kind == "removed" and setting.line.number in host.device.ineffective_hooks
+            if setting.is_used or is_route or has_failed:
                 continue
             if self._is_live_hook(host, setting.line):
                 continue
