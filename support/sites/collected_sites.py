@@ -5,6 +5,8 @@ from pathlib import Path
 
 NODES = (1, 2, 3)
 INTERFACES = "/etc/network/interfaces"
+JOURNAL = "journalctl --no-pager"
+_SPECIAL_PATHS = {"mcast collect": "commands/node.json", JOURNAL: "logs/journal.log"}
 WORKING, NO_CARRIER, DOWN = ["UP", "LOWER_UP"], ["NO-CARRIER", "UP"], []
 
 
@@ -74,7 +76,7 @@ def _write_archive(folder, texts):
     for name, text in texts.items():
         is_file = name.startswith("/")
         path = f"files{name}" if is_file else f"commands/{name.replace(' ', '_')}"
-        path = "commands/node.json" if name == "mcast collect" else path
+        path = _SPECIAL_PATHS.get(name, path)
         items.append({"path": path, "file" if is_file else "command": name, "status": "ok"})
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(text)

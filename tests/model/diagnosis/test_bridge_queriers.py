@@ -5,12 +5,12 @@ from multicast_harness import diagnose_case
 from multicast_harness._internal.changes.planned.description import changed_lines, saved_patches
 from multicast_harness._internal.diagnosis.topics.multicast.switch_findings import find_local_querier_enabled
 
-from support.sites.collected_sites import INTERFACES, NODES, corosync_conf, quorum_status, write_site
+from support.sites.collected_sites import INTERFACES, JOURNAL, NODES, corosync_conf, quorum_status, write_site
 from support.sites.recorded_interfaces import link
 
 HOOK = "post-up echo 1 > /sys/class/net/$IFACE/bridge/multicast_querier"
 JOINED = (
-    "12:00:00+0000 {host} corosync[7]:   [MAIN  ] Corosync Cluster Engine 3.1.7 starting up",
+    "12:00:00+0000 {host} corosync[7]:   [TOTEM ] Initializing transport (UDP/IP Multicast).",
     "12:00:01+0000 {host} corosync[7]:   [TOTEM ] A new membership (1.9) was formed. Members joined: 1 2 3",
     "12:00:01+0000 {host} corosync[7]:   [QUORUM] Members[3]: 1 2 3",
 )
@@ -42,7 +42,7 @@ def node(number, *, stanza="br1", running="br1", hook=HOOK, log=()):
         "ip -j address show": "",
         "ip -d address": links,
         "ip route show table all": "10.9.0.0/24 dev br0\n10.0.0.0/24 dev br1\n",
-        "journalctl": journal.format(host=f"n{number}"),
+        JOURNAL: journal.format(host=f"n{number}"),
     }
 
 

@@ -119,9 +119,9 @@ def _needs_memberships(path: ClusterPath, case: FactIndex) -> bool:
 def _was_reconfigured(path: ClusterPath, case: FactIndex) -> bool:
     """Return whether a host has reloaded its network too recently for the memberships to have expired."""
     interfaces = {"", *(layer.name for layer in path.stack)}
-    for log in path.host.all(NodeLog):
-        since_s = (log.collected_s or log.last_s or 0.0) - 2 * _membership_interval_s(case)
-        for event in log.events:
+    since_s = (collection_time(case.timeline, case.facts) or 0.0) - 2 * _membership_interval_s(case)
+    for log in case.log_contexts:
+        for event in log.activities if case.may_be_same_host(log.host, path.host.name) else ():
             is_start = event.kind is EventKind.NETWORK_STARTED and event.interface in interfaces
             if is_start and (event.last_s or event.time_s or since_s) >= since_s:
                 return True

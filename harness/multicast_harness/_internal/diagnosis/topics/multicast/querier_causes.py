@@ -39,7 +39,7 @@ SNOOPING_WITHOUT_QUERIER = define(
     rule(W.AGAINST, delivery.find_loss_after_join, "omping had only just joined its group"),
     rule(W.POINTS, switches.find_missing_querier, "without queries, hosts do not renew their memberships"),
     rule(W.SUGGESTS, switches.find_querier_not_configured, "another device would have to act as the querier"),
-    rule(W.FITS, switches.find_failed_querier_hooks, "the nodes were meant to send the queries"),
+    rule(W.SUGGESTS, switches.find_failed_querier_hooks, "the nodes were meant to send the queries"),
     rule(W.FITS, switches.find_snooping_enabled,
          "only a snooping switch restricts multicast to member ports"),
     rule(W.SUGGESTS, hosts.find_corosync_multicast_loss,
