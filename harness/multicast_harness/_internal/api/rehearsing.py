@@ -13,6 +13,7 @@ from ..changes.change_check.losses import IntendedLoss
 from ..changes.change_check.needs_check import CheckScope
 from ..changes.change_check.report import ChangeReport
 from ..errors import ArgumentError
+from ..rollouts.boot_check.rehearsals import is_booted_repair, with_boot
 from ..rollouts.rehearsal.end_state import EndStateCheck
 from ..rollouts.rehearsal.given_steps import read_steps
 from ..rollouts.rehearsal.inputs import read_inputs
@@ -147,10 +148,10 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     )
 
     def with_notes(result: Rehearsal) -> Rehearsal:
-        return replace(result, notes=tuple(notes), inputs=paths)
+        return replace(with_boot(result, request), notes=tuple(notes), inputs=paths)
 
     rehearsal = run_rehearsal(
-        request,
+        replace(request, lab=lab and not is_booted_repair(request)),
         on_progress,
         lambda predicted: on_preliminary(with_notes(predicted)),
         lambda incomplete: on_incomplete(with_notes(incomplete)),

@@ -97,7 +97,7 @@ Exit codes:
 @click.option(
     "--allow-programs",
     is_flag=True,
-    help="Run the image that a written fix specifies, with your permissions.",
+    help="Run the hosts' files for --boot, or the image of a written fix, with your permissions.",
 )
 @click.option(
     "--no-lab", is_flag=True, help="Only predict the steps with the model. This never exits with 0."
@@ -116,7 +116,9 @@ Exit codes:
     metavar="DIR",
     help="Write the commands and files of a safe procedure, with a subfolder for each step.",
 )
-@common.write_scenario_option(help="Save the rehearsal as a scenario, which pytest can run.")
+@common.write_scenario_option(
+    help="Save the rehearsal, or the test of --boot, as a scenario, which pytest can run."
+)
 def command(
     *,
     no_lab: bool,
@@ -142,6 +144,8 @@ def command(
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
 
+    if options["boot"]:
+        options["write_scenario"], scenario = scenario, None
     reports = _reports(markdown, junit, html)
     scenarios = [ReportFile("--scenario", scenario, SCENARIO, Rehearsal.scenario_text)] if scenario else []
 
@@ -225,6 +229,10 @@ def _write_scenario(result: Rehearsal, file: ReportFile[Rehearsal]) -> None:
 
 def _write_steps(result: Rehearsal, folder: Path) -> None:
     if result.safe_runbook is None:
-        common.report_unwritten(folder, "runbook", "no procedure is safe")
+        common.report_unwritten(
+            folder,
+            "runbook",
+            "no procedure is safe" if result.runbooks else "only a boot activates the files",
+        )
     else:
         result.write_steps(folder)

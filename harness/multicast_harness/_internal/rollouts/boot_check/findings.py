@@ -10,7 +10,7 @@ from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.change_check.blame import Culprit
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootResult, BootStage
 from multicast_harness._internal.changes.change_check.line_diff import (
     BootDoubt,
     Downtime,
@@ -75,7 +75,7 @@ def with_measurements(
     comparisons = result.comparisons
     if overrules:
         needs = replace(needs, cause="", advice="", fenced=() if needs.keeps_quorum else needs.fenced)
-        if not scenario.network.changes(scenario.old, scenario.new):
+        if not scenario.changes_switches:
             comparisons = tuple(each for each in comparisons if not each.network.is_cluster)
     assumptions = list(_assumptions(measurement))
     for entry in result.assumptions:
@@ -89,7 +89,19 @@ def with_measurements(
         rejections=(*rejections[:1], *result.rejections),
         unverified=tuple(unverified),
         assumptions=tuple(dict.fromkeys(assumptions)),
-        boot=replace(measurement.summary, is_conclusive=True),
+        boot=_conclusive_summary(measurement, settled),
+    )
+
+
+def _conclusive_summary(measurement: BootMeasurement, settled: Collection[Unverified]) -> BootResult:
+    changed: set[str] = set()
+    for disks in measurement.scenario.disks.values():
+        changed.update(file.name for path, file in disks.files() if file.name and path in disks.changed)
+    return replace(
+        measurement.summary,
+        is_conclusive=True,
+        settled=frozenset((doubt.file, doubt.line) for doubt in settled if doubt.file),
+        unmodelled=tuple(sorted(changed.intersection(doubt.file for doubt in settled))),
     )
 
 

@@ -116,6 +116,7 @@ class BootMeasurement:
             measured=tuple(self.needs[BootStage.REBOOTED]),
             faults=faults,
             unread=tuple(unread),
+            changes_switches=self.scenario.changes_switches,
         )
 
 

@@ -58,7 +58,7 @@ def save_test(path: Path, measurement: BootMeasurement, limits: Sequence[str]) -
             files[name] = folder_file(redacted)
             if has_removed_secret(redacted.text):
                 reasons.append(f"a possible secret was removed from {folder.name}/{name}")
-                yield f"Restore the hidden text in {folder / name} before you run the scenario."
+                yield f"restore the hidden text in {folder / name} before you run the scenario"
     sections = scenario.sections(folder.name)
     sections["expect"] = BlockList([*sections["expect"], *_firewall_expectations(measurement)])
     for reason in reasons:
@@ -66,7 +66,7 @@ def save_test(path: Path, measurement: BootMeasurement, limits: Sequence[str]) -
         sections.setdefault("assumptions", []).append({key: value for key, value in fields.items() if value})
     write_output_folder(folder, files, option=_OPTION)
     write_output(path, f"{_MARK}\n{dump_scenario(sections)}", _SCENARIO, option=_OPTION)
-    yield f"The booted test is in {path} and {folder}."
+    yield f"the test is saved in {path} and {folder}"
 
 
 def _without_secrets(path: str, file: DiskFile) -> DiskFile:

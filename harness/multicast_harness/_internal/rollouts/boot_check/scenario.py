@@ -67,6 +67,14 @@ class BootScenario:
         for stage, period in self.periods.items():
             self.probes.add(period.check_s, list(self._needs(stage)), is_full=True)
 
+    @property
+    def changes_switches(self) -> bool:
+        """Whether the change includes a cable, or any line of a switch."""
+        for name, switch in self.old.switches.items():
+            if switch.configuration is not self.new.switches[name].configuration:
+                return True
+        return bool(self.network.changes(self.old, self.new))
+
     def state(self, stage: BootStage) -> SiteState:
         """Return the version of the site whose files a stage has."""
         return self.old if stage is BootStage.OLD else self.new

@@ -93,7 +93,8 @@ class BootCheck:
             result = replace(result, boot=measurement.summary)
         if self.destination is not None:
             limits = [gap.reason for gap in found] + [rejection.reason for rejection in result.rejections]
-            result = replace(result, notes=(*result.notes, *save_test(self.destination, measurement, limits)))
+            notes = tuple(save_test(self.destination, measurement, limits))
+            result = replace(result, boot=replace(result.boot or measurement.summary, notes=notes))
         return _with_doubts(result, found)
 
     def _measure(self, scenario: BootScenario, backend: str) -> BootMeasurement:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BOOT_TITLE
 from multicast_harness._internal.changes.change_check.load_check import Loader, check_loading
 from multicast_harness._internal.changes.change_check.needs_check import NeedOptions
 from multicast_harness._internal.changes.change_check.report import NEEDS_TITLE, ChangeReport
@@ -86,6 +87,6 @@ def end_state_lines(report: ChangeReport) -> Iterator[str]:
     yield f"New state: {_RESULTS[report.exit_code]}"
     yield from (f"  {need}" for need in report.failed_needs)
     for section in report.sections:
-        if section.is_failed and section.title != NEEDS_TITLE:
+        if section.title == BOOT_TITLE or (section.is_failed and section.title != NEEDS_TITLE):
             yield f"  {section.title}:"
             yield from (f"    {line}" for line in section.lines)

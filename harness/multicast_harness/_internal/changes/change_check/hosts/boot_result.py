@@ -38,7 +38,13 @@ class BootResult:
     faults: Mapping[BootStage, Mapping[str, str]]
     unread: tuple[str, ...]
     """The new and changed files that no program read after the reboot."""
+    changes_switches: bool
+    notes: tuple[str, ...] = ()
     is_conclusive: bool = False
+    settled: frozenset[tuple[str, int]] = frozenset()
+    """The file and the line of each doubt that the boot has settled."""
+    unmodelled: tuple[str, ...] = ()
+    """The changed files among them."""
 
     def _fails_only_in(self, stage: BootStage) -> bool:
         return bool(self.faults[stage].keys() - self.faults[BootStage.REBOOTED].keys())
@@ -70,6 +76,7 @@ class BootResult:
         for stage, faults in self.faults.items():
             yield f"{_TITLES[stage]}: {'broken: ' + ', '.join(faults) if faults else 'healthy'}"
         yield from (f"no program read {name}" for name in self.unread)
+        yield from self.notes
 
     def as_data(self) -> dict[str, object]:
         """Return the measurements as a JSON object."""
@@ -80,6 +87,7 @@ class BootResult:
             "measured": list(self.measured),
             "faults": {stage.value: dict(faults) for stage, faults in self.faults.items()},
             "unread": list(self.unread),
+            "notes": list(self.notes),
             "is_conclusive": self.is_conclusive,
             "needs_reboot": self.needs_reboot,
             "is_undone_by_reload": self.is_undone_by_reload,
