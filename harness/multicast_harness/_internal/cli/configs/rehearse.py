@@ -144,8 +144,7 @@ def command(
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
         raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
 
-    if options["boot"]:
-        options["write_scenario"], scenario = scenario, None
+    booted_test, scenario = (scenario, None) if options["boot"] else (None, scenario)
     reports = _reports(markdown, junit, html)
     scenarios = [ReportFile("--scenario", scenario, SCENARIO, Rehearsal.scenario_text)] if scenario else []
 
@@ -184,6 +183,7 @@ def command(
             result = rehearse(
                 **options,
                 lab=not no_lab,
+                write_scenario=booted_test,
                 on_progress=progress.set_activity,
                 on_inputs=check_outputs,
                 on_preliminary=on_preliminary,

@@ -27,8 +27,22 @@ from ..rehearsal.token_limits import idle_rotation_section
 SHARED_COROSYNC = "/etc/pve/corosync.conf"
 _UNITS = "/etc/systemd/system"
 _FOLDERS = ("/etc/", "/usr/", "/lib/", "/bin/", "/sbin/", "/opt/", "/root/", "/srv/", "/home/", "/var/spool/")
-_LOGGING = "\nlogging {\n  to_syslog: yes\n  syslog_priority: info\n  to_logfile: no\n  debug: off\n}\n"
-"""The lab reads the rings from the journal. A later section overrides an earlier one."""
+_LOGGING = """
+logging {
+  to_stderr: yes
+  to_syslog: no
+  to_logfile: no
+  logfile_priority: info
+  blackbox: off
+  debug: off
+}
+"""
+"""The lab reads the rings from the log. A later section overrides an earlier one."""
+_COROSYNC_UNIT = b"[Service]\nStandardError=journal\nCPUSchedulingPolicy=batch\nTimerSlackNSec=2ms\n"
+"""Without timer slack, libqb polls before each timeout, which is slow in virtual time.
+
+The slack needs an ordinary scheduling policy, which is safe there only without the thread for syslog.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,6 +172,7 @@ def _add_corosync(disks: HostDisks, states: Sequence[SiteState], name: str) -> N
             file = DiskFile(lab_corosync_file(config)[0].encode())
         additions = _LOGGING + idle_rotation_section(config, states)
         disk[COROSYNC] = replace(file, content=file.content + additions.encode())
+        disk[f"{_UNITS}/corosync.service.d/mcast-log.conf"] = DiskFile(_COROSYNC_UNIT)
         key_file = dict(states[0].config.settings).get("totem.keyfile", AUTHKEY)
         disk[posixpath.join("/", key_file)] = DiskFile(stand_in_key(str(config.knet.key_number)).encode())
 

@@ -78,11 +78,11 @@ class _BootedRepair(Rehearsal):
 
     @property
     def need_states(self) -> list[tuple[str, str, str]]:
-        states = []
-        for need in self.end_state.needs:
-            if need.before and need.after:
-                states.append((need.after.title, need.before.health.value, need.after.health.value))
-        return states
+        return [
+            (need.after.title, need.before.health.value, need.after.health.value)
+            for need in self.end_state.needs
+            if need.before and need.after
+        ]
 
     def _passed_verdict(self) -> str:
         return self.end_state.verdict
