@@ -24,8 +24,7 @@ from multicast_harness._internal.replica.budget import Budget, OutOfTimeError
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.replica.trial_lab import StalledError
 from multicast_harness._internal.site.host_settings.tools import Tool
-from ..rehearsal.workflow import _choose_backend as choose_backend
-from ..rehearsal.workflow import _ProgressReporter as ProgressReporter
+from ..rehearsal.workflow import ProgressReporter, choose_backend
 from . import gaps
 from .disks import HostDisks, read_disks
 from .findings import with_measurements

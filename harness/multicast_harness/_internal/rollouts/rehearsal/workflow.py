@@ -74,7 +74,7 @@ def run_rehearsal(
     """
     rollout = request.rollout
     lab = _choose_lab(request)
-    progress = _ProgressReporter(on_progress)
+    progress = ProgressReporter(on_progress)
     why_derived = _why_fencing_is_derived(rollout, lab.backend)
     request, rehearser, predicted = _predict(
         request, progress.announce, can_fence=not why_derived, is_virtual=lab.backend == backends.VIRTUAL
@@ -172,7 +172,7 @@ def _choose_lab(request: RehearsalRequest) -> _LabChoice:
     if obstacles:
         return _LabChoice(obstacles=tuple(obstacles))
     try:
-        return _LabChoice(backend=_choose_backend())
+        return _LabChoice(backend=choose_backend())
     except HostError as error:
         return _LabChoice(obstacles=(_only_predicted(error.missing, error.cure),), error=error)
 
@@ -181,7 +181,7 @@ _START_UP_S = 2.0
 """The time in which a lab records its initial state."""
 
 
-class _ProgressReporter:
+class ProgressReporter:
     """Reports the current activity, and adds the time that its lab has reached."""
 
     def __init__(self, on_progress: Callable[[str], None]) -> None:
@@ -257,7 +257,8 @@ def _result(
     return rehearsal.with_obstacles()
 
 
-def _choose_backend() -> str:
+def choose_backend() -> str:
+    """Return the backend for labs that run corosync. Raises HostError."""
     if not has_corosync():
         raise HostError("corosync is not installed", "apt-get install corosync")
     return backends.default_for_replicas()
