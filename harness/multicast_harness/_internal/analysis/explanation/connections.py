@@ -15,7 +15,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import ICMPV6, TC
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.mld import ALL_NODES
 from multicast_harness._internal.plan.types.connections import PlanConnections
-from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
+from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost, PlanStream
 from ..observations.history import History
 from ..observations.model import NeighbourFault
 from ..observations.phrases import format_time
@@ -165,6 +165,8 @@ def _explain_neighbour_fault(case: TracedDatagram) -> str:
                 return _explain_unresolved(hop, address)
             if fault.problem == "stale":
                 return _explain_stale(hop, fault)
+            if fault.problem == "diverted" and scene.hosts[fault.mac_owner].switch in scene.domain(near.name):
+                return _explain_diverted(hop, fault)
     return ""
 
 
@@ -223,6 +225,22 @@ def _explain_stale(case: TracedDatagram, fault: NeighbourFault) -> str:
         announcement = _message(reverse, _ADVERTISEMENT, ALL_NODES if address.version == 6 else _BROADCAST)
         lost = _trace_drop(announcement, moved.action.move.announcement)
     return sentences(scene, stale, _describe_move(moved), lost)
+
+
+def _explain_diverted(case: TracedDatagram, fault: NeighbourFault) -> str:
+    """Explain that a switch has learned the receiver's MAC address from another host."""
+    scene = case.scene
+    other, receiver = scene.hosts[fault.mac_owner], scene.hosts[case.receiver].owner
+    step = case.last_step(other.owner, ActionKind.LINUX)
+    return sentences(
+        scene,
+        f"{other.owner} has sent frames from {fault.mac}, the MAC address of {fault.address} on {receiver}",
+        f"as a result, {other.switch} sends the frames for that address to port "
+        f"{case.towards(other.switch, other.port)}",
+        f"the last step on {other.owner} was at {format_time(step.at_s)} (line {step.action.line})"
+        if step
+        else "",
+    )
 
 
 def _message(case: TracedDatagram, message_type: int, group: Address | None = None) -> TracedDatagram:

@@ -51,6 +51,13 @@ def drops_datagram(
     return _dropping_rule(case, name, direction, case.to_packet(case.fragments, state))
 
 
+def drops_only_fragments(case: TracedDatagram, name: str) -> bool:
+    """Return whether a firewall that drops an incoming datagram would accept it in one piece."""
+    packet = case.to_packet(case.fragments)
+    whole = replace(packet, fragments=())
+    return bool(packet.fragments) and _dropping_rule(case, name, Direction.IN, whole) == ""
+
+
 def drops_exchange(case: TracedDatagram, name: str, direction: Direction) -> str:
     """Return the rule that drops a datagram that may be the reply to an opposite one, or an empty string."""
     reply = replace(case, stream=with_reply_ports(case.stream), sender=case.receiver, receiver=case.sender)

@@ -22,6 +22,7 @@ from .firewalls import (
     describe_changers,
     describe_programs,
     drops_datagram,
+    drops_only_fragments,
     drops_queries,
     drops_reports,
     drops_tool_datagram,
@@ -31,7 +32,8 @@ from .firewalls import (
 from .model import Hop, HopKind
 from .reasons import Evidence, possible_cause, root_cause, root_causes, sentences
 from .receiver_groups import lacks_route
-from .subject import TracedDatagram
+from .subject import HEADER_BYTES, TracedDatagram
+from .tools.messages import is_in_ring
 
 
 def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = None) -> Hop:  # noqa: PLR0911  one per obstacle
@@ -41,7 +43,7 @@ def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = 
     scheduled yet. ``wire`` is the same datagram between the interfaces that carry it.
     """
     stream, sender = case.stream, case.sender
-    hop = Hop(kind=HopKind.SENDER, device=sender, port="eth0", passes=True, why=_describe_sending(case))
+    hop = _sending_hop(case)
     if sender not in stream.senders:
         why = f"is not a sender of stream {stream.name} (senders: {names(stream.senders)})"
         return _stopped_hop(case, hop, why)
@@ -63,11 +65,11 @@ def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = 
                 firewall = root_cause(f"the firewall on {sender} drops the outgoing datagram (rule: {rule})")
             why = f"could not send the datagram because the kernel returned an error: {error}"
             return _stopped_hop(case, hop, why, firewall or linux)
-    # A tool does not record its send errors.
-    wire = wire or case
     program = case.program
-    if program and (rule := drops_tool_datagram(wire, wire.sender, Direction.OUT)):
-        return _stopped_hop(case, hop, f"drops the outgoing datagram in its firewall (rule: {rule})")
+    if program and not (filtered := tool_sender_hop(case, wire or case)).passes:
+        return filtered
+    if not was_sent and is_in_ring(case, sender):
+        return hop  # A stalled ring blocks the application, but corosync itself keeps sending.
     if program == "omping" and stream.cast is Cast.UNICAST and not flow.sent:
         return hop  # omping sends no query until the peer has answered its unrecorded initial message.
     if not was_sent and flow.sent and number >= flow.sent[-1][1]:
@@ -77,6 +79,18 @@ def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = 
         return _stopped_hop(case, hop, "did not send this datagram, according to the run's records")
     why = "sends with TTL 0, so the IPv4 multicast datagram never leaves the host"
     return _stopped_hop(case, hop, why) if stream.is_host_local else hop
+
+
+def tool_sender_hop(case: TracedDatagram, wire: TracedDatagram) -> Hop:
+    """Return the first hop of a tool's packet from the firewall rules, since tools record no send errors."""
+    hop = _sending_hop(case)
+    if rule := drops_tool_datagram(wire, wire.sender, Direction.OUT):
+        return _stopped_hop(case, hop, f"drops the outgoing datagram in its firewall (rule: {rule})")
+    return hop
+
+
+def _sending_hop(case: TracedDatagram) -> Hop:
+    return Hop(kind=HopKind.SENDER, device=case.sender, port="eth0", passes=True, why=_describe_sending(case))
 
 
 def _describe_pause(case: TracedDatagram, host: str) -> str:
@@ -111,12 +125,12 @@ def _stopped_hop(case: TracedDatagram, hop: Hop, why: str, because: Evidence = "
 
 def _describe_sending(case: TracedDatagram) -> str:
     stream = case.stream
-    whole = stream.size + (28 if stream.group.version == 4 else 48)
+    whole = case.payload + HEADER_BYTES[stream.group.version]
     mtu = case.scene.hosts[case.sender].mtu
     parts = f", in fragments of at most {mtu} bytes" if whole > mtu else ""
     target = case.group if stream.cast is Cast.MULTICAST else f"{case.receiver} by unicast"
-    if parts and case.program == "corosync":  # Totem divides long messages itself
-        return f"sends a message to {target}, in several packets"
+    if case.payload < stream.size:
+        return f"sends a message to {target}, in several packets of up to {whole} bytes{parts}"
     return f"sends a packet of {whole} bytes to {target}{parts}"
 
 
@@ -134,7 +148,7 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     if elsewhere := explain_reverse_path_drop(case, case.source):
         return _stopped_hop(case, hop, f"drops the datagram because {elsewhere}")
     rule = drops_tool_datagram(case, host.name, Direction.IN)
-    why = f"drops the datagram in its firewall (rule: {rule})" if rule else _describe_pause(case, host.name)
+    why = _describe_incoming_drop(case, rule) if rule else _describe_pause(case, host.name)
     if not why and delivered is False:
         why = _describe_full_reassembly(case)
     if why:
@@ -147,6 +161,14 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     member = f"has been a member of {case.group} {case.since(since_s)}"
     why = "is listening" if case.stream.cast is Cast.UNICAST or case.is_broadcast else member
     return Hop(kind=hop.kind, device=hop.device, port=hop.port, passes=True, why=why)
+
+
+def _describe_incoming_drop(case: TracedDatagram, rule: str) -> str:
+    dropped = "the datagram"
+    if drops_only_fragments(case, case.receiver):
+        size = case.payload + HEADER_BYTES[case.stream.group.version]
+        dropped = f"a fragment of the IPv{case.stream.group.version} packet of {size} bytes"
+    return f"drops {dropped} in its firewall (rule: {rule})"
 
 
 def _describe_full_reassembly(case: TracedDatagram) -> str:

@@ -117,6 +117,7 @@ class KnetTracer:
             return trace
         if self._trace_pings(link, case.sender, case.receiver, case.at_s).is_dropped:
             uses = f"{case.sender} sends to {case.receiver} on kronosnet link {link.number}"
+            uses += f" until its ping timeout of {seconds(link_timers(self._own, link)[1])} expires"
             return replace(trace, cause=self._sentences(trace.cause, uses if len(self._links) > 1 else ""))
         fixed = self._own.knet.mtu
         until = (
@@ -188,7 +189,13 @@ class KnetTracer:
         interfaces = dict(zip(cluster.hosts, cluster.endpoints(link), strict=True))
         port = own.port_of(link)
         stream = replace(self._case.stream, port=port, source_port=port, size=length)
-        packet = replace(case, stream=stream, sender=interfaces[sender], receiver=interfaces[receiver])
+        packet = replace(
+            case,
+            stream=stream,
+            sender=interfaces[sender],
+            receiver=interfaces[receiver],
+            is_one_datagram=True,
+        )
         target = scene.hosts[packet.receiver].unicast_for(stream.group)
         egress = scene.routes.interface(scene.hosts[packet.sender], target)
         size = length + IP_AND_UDP[target.version]

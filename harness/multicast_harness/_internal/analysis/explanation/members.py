@@ -368,7 +368,11 @@ def _not_renewed(
     genuine = [query for query in queries if forgery_of(case, query) is None]
     if not queries:
         yield f"no report refreshed the membership, and {_last_query(case, switch)}"
-        yield from _query_interval_too_long(case, switch, interval_s) or _no_query(case, switch)
+        yield from _best_reasons(
+            _query_interval_too_long(case, switch, interval_s),
+            _awaits_query(case, switch, line.at_s) if resumed else (),
+            _no_query(case, switch),
+        )
         return
     if not genuine:
         yield "no report refreshed the membership, and every query since the last report was forged"

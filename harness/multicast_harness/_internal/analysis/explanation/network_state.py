@@ -38,7 +38,7 @@ from ..observations.model import TableUpdate
 from ..observations.phrases import format_time
 from .bonds import describe_downdelay, describe_failover_without_vlan, describe_unusable_bond, is_standby
 from .changed_settings import CITATION_PREFIX, ChangedSettings
-from .steps import Step, configure_times, executed_steps
+from .steps import Step, configure_times, describe_power_loss, executed_steps
 
 _IMPAIRS = frozenset({ActionKind.SILENCE, ActionKind.RESTORE, ActionKind.IMPAIR, ActionKind.REPAIR})
 _LINKS = frozenset({ActionKind.LINK_DOWN, ActionKind.LINK_UP})
@@ -462,7 +462,9 @@ class NetworkState:
         if block := self._block(cable, at_s):
             return _describe_block(block, at_s) + self.cite_link_change(cable, block.since_s)
         if why := self.down(cable, at_s):
-            return f"the link {cable} has been {why}{downdelay}"
+            chassis = {chassis_of(cable.near.device), chassis_of(cable.far.device)}
+            power = describe_power_loss(self.until(at_s), chassis)
+            return f"the link {cable} has been {why}{power}{downdelay}"
         return unusable
 
     def is_standby_link(self, cable: DirectedLink, at_s: float) -> bool:

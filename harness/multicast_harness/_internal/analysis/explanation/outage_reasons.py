@@ -18,7 +18,7 @@ def explain_lost_quorum(
 ) -> str:
     """Explain why a node lacks quorum during the longest inquorate interval of a period.
 
-    Return an empty string if the node has quorum throughout.
+    Return an empty string if the node has quorum throughout, and its fencing relies on that.
     """
     reports = history.clusters.quorum_reports(cluster.number, node) or ()
     edges = [from_s, *(report.at_s for report in reports if from_s < report.at_s < until_s), until_s]
@@ -28,6 +28,15 @@ def explain_lost_quorum(
         state = history.clusters.quorum(cluster.number, node, at_s)
         if state is not None and not state.quorate:
             return explain_quorum(history, cluster, node, at_s)
+    has_sbd = cluster.fencing is not None and cluster.fencing.kind is FencingKind.SBD
+    if (
+        has_sbd
+        and cluster.on(node).two_node
+        and history.clusters.members(cluster.number, node, (from_s + until_s) / 2) == (node,)
+    ):
+        return (
+            f"With two_node, diskless SBD does not rely on quorum, and resets {node} when it loses its peer."
+        )
     return ""
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.plan.types.impairment import Impairment, format_bandwidth, physical_link
+from multicast_harness._internal.plan.types.model import Cast, PlanStream
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from ..observations.phrases import format_time
 from .network_state import DirectedLink, NetworkState, format_end
@@ -45,9 +46,8 @@ def queue_effect(
     for stream in scene.plan.streams:
         if any(stream.number in load.streams for load in loads):
             rate = format_bandwidth(round(stream.size * 8 / stream.period_s))
-            causes.append(
-                f"{stream.name} ({stream.cast.value} at {rate} from {format_names(stream.senders)})"
-            )
+            origin = f"from {format_names(stream.senders)}{_describe_flooding(scene, cable, stream, at_s)}"
+            causes.append(f"{stream.name} ({stream.cast.value} at {rate} {origin})")
     if causes:
         text += f" because of {' and '.join(dict.fromkeys(causes))}"
     effects = []
@@ -56,3 +56,13 @@ def queue_effect(
     if wait_s >= _HARMFUL_WAIT_S:
         effects.append(f"delayed frames by up to {seconds(round(wait_s, 2))}")
     return (None if is_full else True), f"{text}, and {' and '.join(effects)}"
+
+
+def _describe_flooding(scene: NetworkState, cable: DirectedLink, stream: PlanStream, at_s: float) -> str:
+    """Return a remark if a link carries a stream to a node that has not joined it, and otherwise ""."""
+    host = scene.hosts.get(cable.far.device)
+    if host is None or host.forwards or stream.cast is not Cast.MULTICAST:
+        return ""
+    if scene.history.members.is_member(stream.number, host.name, at_s):
+        return ""
+    return f", flooded to {host.name}, which has not joined it"

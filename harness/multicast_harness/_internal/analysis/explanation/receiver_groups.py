@@ -34,7 +34,17 @@ def explain_not_wanted(case: TracedDatagram) -> str:
     intervals = case.scene.history.members.intervals(case.stream.number, case.receiver)
     if case.is_broadcast or any(start <= case.at_s < end for start, end in intervals):
         return _join_error(case) or _program_mismatch(case)
-    return _missing_membership(case, intervals)
+    return "" if _has_listener(case) else _missing_membership(case, intervals)
+
+
+def _has_listener(case: TracedDatagram) -> bool:
+    """Return whether a tool such as mcfirst is waiting for the datagram on the receiver."""
+    for tool in case.scene.plan.tools:
+        if case.receiver in tool.hosts and tool.listens_to(case.stream, case.sender):
+            ended = case.scene.history.tools.ended(tool.number, case.receiver)
+            if tool.start_s <= case.at_s < (tool.stop_s if ended is None else ended.at_s):
+                return True
+    return False
 
 
 def _missing_membership(case: TracedDatagram, intervals: Sequence[tuple[float, float]]) -> str:
@@ -127,7 +137,7 @@ def _other_memberships(case: TracedDatagram) -> tuple[PlanStream, ...]:
         for stream in case.scene.plan.streams
         if (stream.cast, stream.group) == (Cast.MULTICAST, case.stream.group)
         and stream.number != case.stream.number
-        and any(start <= case.at_s < end for start, end in members.intervals(stream.number, case.receiver))
+        and members.is_member(stream.number, case.receiver, case.at_s)
         and not members.is_refused(stream.number, case.receiver, case.at_s)
     )
 

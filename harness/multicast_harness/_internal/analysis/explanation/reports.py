@@ -76,7 +76,9 @@ def _lost(
         onward = cables[index + 1]
         lost = trace_loss_on_vxlan(case, here, cable.far.port, onward.near.port)
         if lost or not _relays(case, here, onward.near.port, records):
-            return ReportLoss(reasons=lost or tuple(_explain_not_relayed(case, here, cable.far.port, onward)))
+            return ReportLoss(
+                reasons=lost or tuple(_explain_not_relayed(case, cable.far, onward, cables[-1]))
+            )
     return None
 
 
@@ -109,12 +111,14 @@ def _relays(case: TracedDatagram, switch: str, port: str, records: bool) -> bool
 
 
 def _explain_not_relayed(
-    case: TracedDatagram, switch: str, inward: str, onward: DirectedLink
+    case: TracedDatagram, ingress: End, onward: DirectedLink, last: DirectedLink
 ) -> Iterator[Evidence]:
     """Explain that a switch does not forward membership reports because the egress port is not a
     router port.
+
+    ``last`` is the link to the device that lacks the reports.
     """
-    far = onward.far
+    switch, inward, far = ingress.device, ingress.port, onward.far
     yield consequence(
         f"{switch} has {case.receiver} as a member on port {case.scene.label(switch, inward)}, but forwards "
         f"reports only to router ports, and {case.towards(switch, onward.near.port)} is not a router port",
@@ -123,16 +127,19 @@ def _explain_not_relayed(
         f"reports from {case.receiver} to {far.device}{case.cite(switch, 'snooping', *_RELAY_KEYS)}",
     )
     # Only a switch can make up for the missing reports with a router port in the opposite direction.
-    queries = case.queries(switch) if far.device in case.scene.switches else ()
+    goal, neighbour = last.far, last.near.device
+    queries = case.queries(switch) if goal.device in case.scene.switches else ()
     if queries and queries[-1].port != onward.near.port and not _is_down(case, switch, queries[-1].port):
+        if goal.port in case.tables(goal.device).router_ports:
+            return
         querier = switch if queries[-1].sent else case.named(queries[-1].source)
         yield consequence(
-            f"the querier {querier} is behind {format_end(far)}, so that port should be a router port, "
+            f"the querier {querier} is behind {format_end(goal)}, so that port should be a router port, "
             "but it is not one",
-            statement=f"{far.device} has no router port towards {switch} and does not forward the group "
-            f"to {switch}",
+            statement=f"{goal.device} has no router port towards {neighbour} and does not forward the group "
+            f"to {neighbour}",
         )
-        yield from trace_missing_router_port(case, far.device, far.port)
+        yield from trace_missing_router_port(case, goal.device, goal.port)
         return
     yield from trace_missing_router_port(case, switch, onward.near.port)
 

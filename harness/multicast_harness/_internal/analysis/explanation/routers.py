@@ -26,6 +26,8 @@ from .versions import describe_unsupported_queries
 def trace_missing_router_port(case: TracedDatagram, switch: str, port: str) -> Iterator[Evidence]:
     """Explain why a switch port is not a router port when the traced datagram is sent."""
     line = case.last_router_line(switch, port)
+    if line is not None and line.present:
+        return
     here = case.queries(switch, port=port)
     if line is not None and not line.present:
         yield from _explain_removal(case, switch, line, here)

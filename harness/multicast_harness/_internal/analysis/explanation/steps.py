@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.plan.types.actions import SPANNING_TREE_PREFIX
@@ -82,6 +82,16 @@ def _observed_failovers(history: History, plan: Plan, executed: Sequence[Step]) 
                 failover, kind=ActionKind.REPORT_AGAIN, text=text, target=bond.end.device, ends=()
             )
             yield Step(at_s=state.at_s, action=report)
+
+
+def describe_power_loss(steps: Iterable[Step], chassis: Container[str]) -> str:
+    """Return a subordinate clause that names the switches that the steps leave without power, or ""."""
+    last = {}
+    for step in steps:
+        if step.action.kind in {ActionKind.POWER_OFF, ActionKind.POWER_ON} and step.action.target in chassis:
+            last[step.action.target] = step.action.kind
+    off = [name for name, kind in last.items() if kind is ActionKind.POWER_OFF]
+    return f", because {' and '.join(off)} lost power" if off else ""
 
 
 def configure_times(history: History) -> tuple[float, ...]:

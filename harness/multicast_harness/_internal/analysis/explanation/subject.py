@@ -79,6 +79,8 @@ class TracedDatagram:
     """The ICMPv6 type, if the datagram stands for a neighbour discovery message."""
     is_arp: bool = False
     """Whether the datagram stands for an ARP packet, to which filters for IP packets do not apply."""
+    is_one_datagram: bool = False
+    """Whether the stream's size is that of a UDP payload, and not of a message that corosync may divide."""
 
     def at(self, at_s: float) -> TracedDatagram:
         """Return the datagram at another time, in the network of that time."""
@@ -109,9 +111,18 @@ class TracedDatagram:
         return str(self.scene.hosts[self.sender].address_for(self.stream.group))
 
     @property
+    def payload(self) -> int:
+        """Return the size in bytes of the UDP payload. Corosync divides its long messages itself."""
+        size = self.stream.size
+        for tool in self.scene.plan.tools:
+            if tool.name == self.stream.name and not self.is_one_datagram:
+                return tool.first_payload(self.scene.hosts[self.sender].owner, size)
+        return size
+
+    @property
     def packet(self) -> int:
         """Return the size in bytes of the IP packet, or of its largest fragment."""
-        whole = self.stream.size + HEADER_BYTES[self.stream.group.version]
+        whole = self.payload + HEADER_BYTES[self.stream.group.version]
         return min(whole, self.scene.hosts[self.sender].mtu)
 
     @property
@@ -121,10 +132,8 @@ class TracedDatagram:
 
     @property
     def fragments(self) -> tuple[int, ...]:
-        """Return the sizes of the datagram's IP packets. Corosync divides its long messages itself."""
-        if self.program == "corosync":
-            return (self.packet,)
-        return packet_sizes(self.stream.size, self.scene.hosts[self.sender].mtu, self.stream.group.version)
+        """Return the sizes of the datagram's IP packets."""
+        return packet_sizes(self.payload, self.scene.hosts[self.sender].mtu, self.stream.group.version)
 
     def to_packet(self, sizes: Sequence[int], state: State | None = None) -> Packet:
         """Return the datagram as a filter sees it, in IP packets of the given sizes."""
@@ -256,16 +265,19 @@ class TracedDatagram:
             if isinstance(event, Igmp)
             and (event.what, event.protocol) == ("query", self.protocol)
             and (port is None or event.port == port)
-            and (not event.sent or self._may_send_from(switch, event.source))
+            and (not event.sent or self._may_have_sent(switch, event))
         )
 
-    def _may_send_from(self, switch: str, address: str) -> bool:
-        """Return whether a switch could have sent a query with the given source address.
+    def _may_have_sent(self, switch: str, query: Igmp) -> bool:
+        """Return whether a switch could have sent a query, judging by its source address.
 
         This is the case if the owner of the address is unknown, is the switch itself, or is a VLAN that
-        shares the switch's querier.
+        shares the switch's querier. A native bridge sends queries only while it runs a querier.
         """
-        owner, switches = self.scene.device_with(address), self.scene.switches
+        owner, switches = self.scene.device_with(query.source), self.scene.switches
+        if not owner and switch in switches and self.is_native(switch) and not switches[switch].querier_group:
+            times = (query.at_s - self.scene.history.guard_s, query.at_s + self.scene.history.guard_s)
+            return any(self.scene.querier_of(switch, at_s, self.protocol) for at_s in times)
         if owner in {"", switch}:
             return True
         group = switches[switch].querier_group if switch in switches else ""

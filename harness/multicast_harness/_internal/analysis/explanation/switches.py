@@ -211,7 +211,7 @@ class _PortRules:
             line = self._case.last_router_line(self._switch, self._port)
             if line is not None and line.cause.kind is CauseKind.CROWDED:
                 return self._over_port_limit(line)
-            return f"{self._place} is a router port", self._since(line), cited
+            return f"{self._place} is a router port", self._router_port_history(line), cited
         group = self._case.group
         why = f"{self._place} is neither a member port for {group} nor a router port"
         if group in self._tables.deserted:
@@ -220,6 +220,14 @@ class _PortRules:
                 "it remains registered for a while after its last member has left"
             )
         return why, self._why_not_egress(), cited
+
+    def _router_port_history(self, line: TableUpdate | None) -> Iterator[Evidence]:
+        yield from self._since(line)
+        case = self._case
+        is_learned = self._port not in self._config.static_router_ports
+        for query in case.queries(self._switch, port=self._port)[-1:]:
+            if is_learned and case.scene.device_with(query.source) == case.receiver:
+                yield root_cause(f"{case.receiver} has sent queries, so its port receives all groups")
 
     def _over_port_limit(self, line: TableUpdate) -> Finding:
         limit = count(self._config.most_groups_per_port, "group")
@@ -241,7 +249,20 @@ class _PortRules:
                 return why, self._why_not_egress(), self._setting("unregistered")
             case _:
                 why = f"{no_members} and drops unregistered groups"
-                return why, self._why_not_egress(), self._setting("unregistered")
+                return why, self._why_dropped(), self._setting("unregistered")
+
+    def _why_dropped(self) -> Iterator[Evidence]:
+        """Explain the drop of an unregistered group. With any other setting, a router port would get it."""
+        case = self._case
+        is_wanted = case.scene.hosts[case.receiver].forwards or not explain_not_reported(case)
+        if not is_wanted or self._port not in self._tables.router_ports:
+            yield from self._why_not_egress()
+            return
+        yield root_cause(
+            f"{self._switch} has no members for {case.group} and drops unregistered groups (unregistered: "
+            f"drop), even towards its router port {case.towards(self._switch, self._port)}"
+        )
+        yield from map(str, self._why_not_egress())
 
     def _setting(self, name: str, *more: str) -> str:
         return rules.setting(self._planned, self._config, name, name, *more)
@@ -350,19 +371,34 @@ class _PortRules:
         line = case.last_member_line(self._switch, self._port, alias)
         return why, self._since(line), self._setting("lookup")
 
-    def _entry_history(self, line: TableUpdate | None) -> Iterator[str]:
+    def _entry_history(self, line: TableUpdate | None) -> Iterator[Evidence]:
         """Describe when the switch port became a member port.
 
         If the snooping entry has lasted longer than its timeout, also name the active querier.
         """
         yield from self._since(line)
         lives_s, queries = self._config.membership_interval_s, self._case.queries(self._switch)
+        if not queries and self._is_stale():
+            yield root_cause(f"{explain_not_reported(self._case)}, but no query has confirmed the leave")
+            yield from trace_never_queried(self._case, self._switch)
         if line is not None and lives_s and self._case.at_s - line.at_s > lives_s and queries:
             last = queries[-1]
             querier = f"{self._switch} itself" if last.sent else self._case.named(last.source)
             yield (
                 f"queries from {querier} keep the entry refreshed, most recently at {format_time(last.at_s)}"
             )
+
+    def _is_stale(self) -> bool:
+        """Return whether the port has a learned entry, and leads to a receiver that has left the group."""
+        case = self._case
+        line = case.last_member_line(self._switch, self._port)
+        return (
+            line is not None
+            and line.cause.kind is not CauseKind.CONFIGURED
+            and case.scene.peer(self._switch, self._port) == case.receiver
+            and case.scene.history.members.left_s(case.stream.number, case.receiver) <= case.at_s
+            and bool(explain_not_reported(case))
+        )
 
     def _source_excluded(self) -> Finding:
         case = self._case

@@ -19,7 +19,6 @@ from multicast_harness._internal.plan.resolve.reachability import adjacency_list
 from multicast_harness._internal.plan.topology.bonds import HOST_PORT
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
-from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
 from ..observations.history import History
 from ..observations.model import ClusterLink
 from ..observations.phrases import format_time
@@ -43,6 +42,8 @@ from .routed_path import networks, router_hop
 from .storms import trace_storm_control
 from .subject import BridgeAssumption, TracedDatagram, link_effect
 from .switches import switch_hop
+from .tools.messages import between_cluster_interfaces, cluster_of
+from .tools.start_up import skip_start_up
 from .vxlans import vxlan_hop, vxlan_of
 
 if TYPE_CHECKING:
@@ -63,6 +64,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
     If no datagram was scheduled by then, explain why. If the loss outlasts its cause, the summary also
     explains the end of the loss. Raises KeyError if a host is not in the plan.
     """
+    at_s = skip_start_up(history, stream, sender, receiver, at_s)
     found = _explain_datagram(history, stream, sender, receiver, at_s)
     later = _explain_rest_of_loss(history, stream, found)
     if later is None:
@@ -123,9 +125,22 @@ def _explain_datagram(
         scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=due_s, tracer=hops_between
     )
     delivered = _delivered(case, number)
-    if number >= 0 and (cluster := _cluster_of(case)) and _uses_knet(cluster, sender):
-        return _explain_knet(case, cluster, delivered)
-    hops = _hops(case, number, delivered)
+    cluster = cluster_of(case) if number >= 0 else None
+    if cluster is not None and _uses_knet(cluster, sender):
+        found = _explain_knet(case, cluster, delivered)
+    else:
+        found = _explain_hops(case, number, delivered)
+    if (
+        cluster is None
+        or delivered
+        or any(hop.passes is False and not hop.is_transient for hop in found.hops)
+    ):
+        return found
+    return _explain_stall(case, cluster, delivered) or found
+
+
+def _explain_hops(case: TracedDatagram, number: int, delivered: bool | None) -> Explanation:
+    hops, scene = _hops(case, number, delivered), case.scene
     member = not explain_not_wanted(case)
     if delivered is not None and delivered is not _reaches(hops, receiver_too=member):
         for like in _alternatives(case):
@@ -134,16 +149,36 @@ def _explain_datagram(
                 hops, scene = other, like.scene
                 break
     if delivered is False and member:
-        hops = with_host_findings(_between_cluster_interfaces(case), number, hops)
+        hops = with_host_findings(between_cluster_interfaces(case), number, hops)
+    return _assemble(replace(case, scene=scene), hops, _summary(case, hops, delivered), delivered)
+
+
+def _explain_stall(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation | None:
+    """Explain a lost message by the large packet that holds it up, or return None if there is none."""
+    from .tools.stalls import trace_stall  # noqa: PLC0415  most plans have no cluster
+
+    together_s = case.scene.history.clusters.together_s(cluster.number, case.receiver, case.sender)
+    if not together_s:
+        return None
+    case = case.at(max(case.at_s, together_s))
+    if (trace := trace_stall(case, cluster)) is None:
+        return None
+    return _assemble(case, trace.hops, trace.cause, delivered)
+
+
+def _assemble(
+    case: TracedDatagram, hops: tuple[Hop, ...], summary: str, delivered: bool | None
+) -> Explanation:
+    scene = case.scene
     return Explanation(
-        stream=stream.name,
-        group=str(stream.group) if stream.cast is Cast.MULTICAST else str(_unicast(case)),
-        sender=sender,
-        receiver=receiver,
-        at_s=due_s,
+        stream=case.stream.name,
+        group=case.group if case.stream.cast is Cast.MULTICAST else str(_unicast(case)),
+        sender=case.sender,
+        receiver=case.receiver,
+        at_s=case.at_s,
         hops=tuple(with_configured_names(scene, hop) for hop in hops),
         delivered=delivered,
-        summary=with_chassis_names(scene, with_port_names(scene, _summary(case, hops, delivered))),
+        summary=with_chassis_names(scene, with_port_names(scene, summary)),
     )
 
 
@@ -185,22 +220,6 @@ def explain_down_link(
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, cause, effect)))
 
 
-def _cluster_of(case: TracedDatagram) -> PlanCorosync | None:
-    """Return the cluster whose message is traced, or None for other traffic."""
-    if not case.scene.plan.tools:
-        return None
-    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
-
-    for tool in case.scene.plan.tools:
-        if isinstance(tool, PlanCorosync) and case.stream.number in (
-            tool.number,
-            unicast_stream_number(tool.number),
-        ):
-            is_pair = case.sender != case.receiver and {case.sender, case.receiver} <= set(tool.hosts)
-            return case.scene.history.clusters.as_configured(tool, case.at_s) if is_pair else None
-    return None
-
-
 def _uses_knet(cluster: PlanCorosync, node: str) -> bool:
     from multicast_harness._internal.site.cluster import Transport  # noqa: PLC0415  most plans have no cluster
 
@@ -214,22 +233,12 @@ def _knet_tracer(case: TracedDatagram, cluster: PlanCorosync) -> KnetTracer:
 
 
 def _explain_knet(case: TracedDatagram, cluster: PlanCorosync, delivered: bool | None) -> Explanation:
-    scene = case.scene
     case = replace(case, stream=replace(case.stream, cast=Cast.UNICAST))
     trace = _knet_tracer(case, cluster).trace_message()
     summary = trace.cause or _summary(case, trace.hops, delivered)
     if delivered and trace.cause:
         summary = f"{trace.cause} Totem delivered the message nevertheless, possibly by retransmitting it."
-    return Explanation(
-        stream=case.stream.name,
-        group=str(_unicast(case)),
-        sender=case.sender,
-        receiver=case.receiver,
-        at_s=case.at_s,
-        hops=tuple(with_configured_names(scene, hop) for hop in trace.hops),
-        delivered=delivered,
-        summary=with_chassis_names(scene, with_port_names(scene, summary)),
-    )
+    return _assemble(case, trace.hops, summary, delivered)
 
 
 def _alternatives(case: TracedDatagram) -> Iterator[TracedDatagram]:
@@ -293,7 +302,7 @@ def _reaches(hops: tuple[Hop, ...], *, receiver_too: bool = False) -> bool:
 
 
 def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Hop, ...]:
-    between = _between_cluster_interfaces(case)
+    between = between_cluster_interfaces(case)
     hops = [sender_hop(case, number, between)]
     hops += hops_between(between)
     reached = _reaches(tuple(hops))
@@ -302,18 +311,6 @@ def _hops(case: TracedDatagram, number: int, delivered: bool | None) -> tuple[Ho
         receiver_hop(networks(between)[-1][0], unwanted=unwanted, reached=reached, delivered=delivered)
     )
     return tuple(hops)
-
-
-def _between_cluster_interfaces(case: TracedDatagram) -> TracedDatagram:
-    """Replace the sender and receiver with their interfaces on the cluster's first link.
-
-    Traffic that does not belong to a cluster is returned unchanged.
-    """
-    cluster = _cluster_of(case)
-    if cluster is None:
-        return case
-    interfaces = dict(zip(cluster.hosts, cluster.endpoints(cluster.knet.links[0]), strict=True))
-    return replace(case, sender=interfaces[case.sender], receiver=interfaces[case.receiver])
 
 
 def hops_between(case: TracedDatagram) -> Iterator[Hop]:
@@ -458,8 +455,20 @@ def _no_path_hop(case: TracedDatagram) -> Hop:
     why, faults = f"there is no layer 2 path from {here} to {there}", separating_faults(case)
     near, far = (access_port(scene, name).device for name in (case.sender, case.receiver))
     reasons = faults or (*_why_unconnected(scene.plan, near, far), *port_vlans(case))
-    cause = _with_separation(case, sentences(scene, *(faults[:2] or reasons or (why,))))
+    cause = sentences(scene, *(faults[:2] or (*_unused_interfaces(case), *(reasons or (why,)))))
+    cause = _with_separation(case, cause)
     return Hop(kind=HopKind.CABLE, device=here, passes=False, why=why, because=reasons, cause=cause)
+
+
+def _unused_interfaces(case: TracedDatagram) -> Iterator[str]:
+    """Name the interface of either host that is in the network of the other host."""
+    scene = case.scene
+    for name, peer in ((case.receiver, case.sender), (case.sender, case.receiver)):
+        used = scene.hosts[name]
+        for other in scene.plan.interfaces_of(used.owner):
+            if other.name != name and other.switch in scene.domain(peer):
+                yield f"{used.owner} uses {used.interface}, but {peer} is connected to its {other.interface}"
+                return
 
 
 def _with_separation(case: TracedDatagram, cause: str) -> str:
@@ -527,6 +536,7 @@ def _summary(case: TracedDatagram, hops: tuple[Hop, ...], delivered: bool | None
             case.scene,
             *(("the cause is unknown", *unknown) if unknown else (linux or NO_CAUSE,)),
             "" if unknown else changes,
+            _describe_last_sighting(case),
             "This host had dropped or delayed frames earlier in the run."
             if case.scene.history.impaired_until(case.at_s)
             else "",
@@ -534,6 +544,26 @@ def _summary(case: TracedDatagram, hops: tuple[Hop, ...], delivered: bool | None
     return sentences(
         case.scene, *(unknown or ["every hop forwards the datagram"]), _last_deciding(hops).cause
     )
+
+
+def _describe_last_sighting(case: TracedDatagram) -> str:
+    """State how far a lost datagram is known to have travelled, judging by the hosts that received it."""
+    stream, history = case.stream, case.scene.history
+    furthest, place = -1, f"when {case.sender} sent it"
+    if stream.cast is Cast.MULTICAST and not case.program:  # a tool may send a separate copy for each peer
+        flow, number = history.flow(stream.number, case.sender), _number(history, stream, case.at_s)
+        path = _devices_on_path(case)
+        for host, row in (*flow.heard.items(), *flow.flooded.items()):
+            if host == case.sender or not row[number]:
+                continue
+            for device in _devices_on_path(replace(case, receiver=host)):
+                if device in path[furthest + 1 :]:
+                    furthest, place = path.index(device), f"at {device}, which forwarded it towards {host}"
+    return f"the datagram was last seen {place}"
+
+
+def _devices_on_path(case: TracedDatagram) -> list[str]:
+    return [hop.device for hop in hops_between(case) if hop.kind is not HopKind.CABLE]
 
 
 def _last_deciding(hops: tuple[Hop, ...]) -> Hop:

@@ -97,6 +97,10 @@ class MembershipLog:
         """
         return self._intervals.get((stream, node), ())
 
+    def is_member(self, stream: int, node: str, at_s: float) -> bool:
+        """Return whether a node was a member of a stream at ``at_s``."""
+        return any(start_s <= at_s < end_s for start_s, end_s in self.intervals(stream, node))
+
     def is_refused(self, stream: int, node: str, at_s: float) -> bool:
         """Return whether the kernel rejected the node's most recent join as of ``at_s``."""
         return self.join_error(stream, node, at_s) != ""

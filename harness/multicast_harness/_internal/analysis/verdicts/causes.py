@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import pairwise
 
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
+from multicast_harness._internal.plan.types.model import End
 from ..explanation.firewalls import drops_datagram
-from ..explanation.model import Explanation
+from ..explanation.model import Explanation, HopKind
 from ..explanation.network_state import NetworkState
 from ..explanation.subject import TracedDatagram
 from ..explanation.trace import NO_CAUSE, explain
 from ..observations.history import History
-from .pairs import SilentSender, Violation
+from .pairs import Pair, SilentSender, Violation
 
 
 def explain_violation(history: History, first: Violation) -> Explanation:
@@ -54,18 +56,37 @@ def _related_traces(history: History, first: Violation) -> Iterator[Explanation]
         if tool.name == stream.name:
             for other, sender, receiver in tool.related_packets(stream, pair.sender, pair.receiver):
                 yield explain(history, other, sender, receiver, first.at_s)
+            if tool.program == "corosync":  # a fault between any two members holds up the whole ring
+                members = history.clusters.members(tool.number, pair.receiver, first.at_s)
+                for ends in pairwise((*members, *members[:1])) if len(members) > 2 else ():
+                    yield explain(history, stream, *ends, first.at_s)
+
+
+def explain_duplicates(history: History, pair: Pair, at_s: float) -> str:
+    """Name the link that duplicates the frames between two hosts. Return "" if there is none."""
+    scene = NetworkState(history, at_s)
+    # A tool also gets two replies if its request is duplicated.
+    directions = [(pair.sender, pair.receiver), (pair.receiver, pair.sender)]
+    for sender, receiver in directions[:1] if pair.stream in history.plan.streams else directions:
+        for hop in explain(history, pair.stream, sender, receiver, at_s).hops:
+            impairments, _ = scene.impairments(End(device=hop.device, port=hop.port), at_s)
+            if hop.kind is HopKind.CABLE and hop.cause and any(item.duplicate for item in impairments):
+                return hop.cause
+    return ""
 
 
 def combine_causes(explanation: Explanation, known: str) -> str:
     """Join the summary of a trace to a cause that is known without it."""
-    if known and explanation.summary == NO_CAUSE:
+    if known and explanation.summary.startswith(NO_CAUSE):
         return known
     return f"{explanation.summary} {known}".rstrip()
 
 
 def explain_rejection(history: History, silent: SilentSender) -> str:
-    """Name the firewall rule that made a sender's kernel reject its datagrams, or return ""."""
+    """Name the firewall rule or missing route that made a kernel reject datagrams, or return ""."""
     stream, sender = silent.stream, silent.sender
+    if silent.error == "ENETUNREACH" and history.plan.host(sender).lacks_route_to(stream.group):
+        return f"{sender} has no default route for its datagrams."
     if silent.error != "EPERM":
         return ""
     scene = NetworkState(history, stream.start_s)

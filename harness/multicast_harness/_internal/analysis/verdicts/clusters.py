@@ -71,7 +71,7 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
         traced = None if cause else traced
     if votes := _quorum_cause(history, expectation, cluster):
         if _is_whole(_rings(history, cluster, expectation.at_s)):  # any earlier loss is over
-            first, traced, cause = None, None, ""
+            first, traced, cause = None, _current_loss(history, cluster, expectation.at_s), ""
         elif traced is not None and _trace(history, traced).passes:
             traced = None
         cause = f"{cause} {votes}".lstrip()
@@ -186,6 +186,12 @@ def _relevant_losses(history: History, cluster: PlanCorosync, at_s: float) -> li
     boots = (item for item in history.plan.actions if item.kind is ActionKind.BOOT and item.target in rings)
     booted_s = max((boot.at_s for boot in boots if boot.at_s <= at_s), default=0.0)
     return _first_losses(history, cluster, at_s, from_s=booted_s + cluster.period_s) or losses
+
+
+def _current_loss(history: History, cluster: PlanCorosync, at_s: float) -> Violation | None:
+    """Return a message that the network drops shortly before ``at_s``, or None."""
+    recent = _first_losses(history, cluster, at_s, from_s=at_s - 2 * (cluster.period_s + cluster.uneven_s))
+    return next((lost for lost in recent[:_MOST_PAIRS] if is_dropped(history, lost)), None)
 
 
 def _first_losses(

@@ -198,12 +198,18 @@ def with_duplicates(
     if finding.status is Status.FAILED or not wrong:
         return finding
     worst = max(wrong, key=Pair.duplicated)
+    from .causes import explain_duplicates  # noqa: PLC0415  only needed for failures
+
+    cause = (
+        explain_duplicates(history, worst, worst.stream.sent_at(worst.first_duplicate())) if excess else ""
+    )
     amount = "too many" if excess else "too few"
     return replace(
         finding,
         status=Status.FAILED,
         got=describe_duplicates(worst),
         conclusion=f'Stream "{worst.stream.name}" has {amount} duplicate datagrams.',
+        cause=cause,
         only_lost=not excess,
     )
 

@@ -54,11 +54,10 @@ def _shows_fault(history: History, verdict: Verdict) -> bool:
     if found is None or found.delivered:
         return True
     streams = [stream for stream in history.plan.streams if stream.name == found.stream]
-    for stream in streams:
-        intervals = history.members.intervals(stream.number, found.receiver)
-        if any(start_s <= found.at_s < end_s for start_s, end_s in intervals):
-            return not found.passes
-    return not streams and not found.passes
+    is_wanted = any(
+        history.members.is_member(stream.number, found.receiver, found.at_s) for stream in streams
+    )
+    return not found.passes and (is_wanted or not streams)
 
 
 def _healthy_expectations(history: History) -> Iterator[Expectation]:

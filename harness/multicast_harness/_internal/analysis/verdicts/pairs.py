@@ -51,6 +51,13 @@ class Pair:
         once = sum(row.count(1, start, end) for row, start, end in self.parts)
         return self.judged - self.missing() - once
 
+    def first_duplicate(self) -> int:
+        """Return the sequence number of the first datagram that arrived more than once, or 0."""
+        for row, start, end in self.parts:
+            if rest := row[start:end].lstrip(b"\0\1"):
+                return end - len(rest)
+        return 0
+
     def first_missing(self) -> int | None:
         """Return the sequence number of the first evaluated datagram that was lost, or None."""
         found = (row.find(0, start, end) for row, start, end in self.parts)

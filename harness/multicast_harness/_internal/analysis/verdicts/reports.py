@@ -10,9 +10,11 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import product
 
 from multicast_harness._internal.plan.types.model import Cast, ExpectReport, PlanStream
 from multicast_harness._internal.plan.types.tools import PlanTool
+from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 from ..observations.cluster_startup import count_startup_messages
 from ..observations.history import History
 from ..observations.probe_log import PeerAnswers
@@ -55,6 +57,7 @@ class _OutOfRange:
     report: _Report
     what: str
     arrived: bool
+    is_duplicate: bool = False
 
 
 def evaluate_report(history: History, expectation: ExpectReport, slack_s: float = 0.0) -> Finding:
@@ -84,13 +87,21 @@ def evaluate_report(history: History, expectation: ExpectReport, slack_s: float 
     has_replies = bool(tool.answers())
     traceable = [failure for failure in wrong if failure.report.peer and has_replies]
     violations = [_violation(history, expectation, tool, failure) for failure in traceable]
+    if (wrong or statuses) and not has_replies:
+        violations += _missed_by_listeners(history, tool, reports)
+    first, cause = min(violations, key=lambda violation: violation.at_s, default=None), ""
+    if first is not None and traceable and all(failure.is_duplicate for failure in traceable):
+        from .causes import explain_duplicates  # noqa: PLC0415  only needed for failures
+
+        first, cause = None, explain_duplicates(history, first.pair, traceable[0].report.heard.last_s or 0.0)
     return Finding(
         status=Status.FAILED if wrong or statuses else Status.PASSED,
         expected=expected,
         got=_got(reports, wrong, statuses, expectation),
         conclusion=_conclusion(expectation, tool, wrong) if wrong or statuses else "",
         matrix=_matrix(reports, wrong),
-        first=min(violations, key=lambda violation: violation.at_s, default=None),
+        first=first,
+        cause=cause,
         rests_on_absence=_rests_on_absence(expectation),
         only_lost=bool(wrong) and not any(failure.arrived for failure in wrong),
         receivers=frozenset(expectation.hosts),
@@ -165,7 +176,8 @@ def _out_of_range(report: _Report, expectation: ExpectReport) -> Iterator[_OutOf
     duplicates = replies.duplicates if replies.figures is None else replies.figures.duplicates
     if expectation.duplicates is not None and not _within(duplicates, expectation.duplicates):
         description = f"{phrases.count(duplicates, 'duplicate')}"
-        yield _OutOfRange(report=report, what=description, arrived=duplicates > expectation.duplicates[1])
+        is_excess = duplicates > expectation.duplicates[1]
+        yield _OutOfRange(report=report, what=description, arrived=is_excess, is_duplicate=is_excess)
     if expectation.first is not None:
         yield from _wrong_number(report, "first reply", replies.first, expectation.first)
     if expectation.last_s is not None and not _in_time(replies.last_s, expectation.last_s):
@@ -255,6 +267,22 @@ def _violation(history: History, expectation: ExpectReport, tool: PlanTool, wron
         raise ValueError(f"{tool.name} sends no requests, so it has no per-peer statistics to evaluate")
     pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=report.asked)
     return Violation(pair=pair, number=_due(stream, number), arrived=wrong.arrived, what=wrong.what)
+
+
+def _missed_by_listeners(history: History, tool: PlanTool, reports: Sequence[_Report]) -> Iterator[Violation]:
+    """Yield a datagram of each sender for which a tool that only listens has waited in vain."""
+    deaf = [report.host for report in reports if report.heard.last_s is None]
+    for host, stream in product(deaf, (*history.plan.streams, *all_reply_streams(history.plan))):
+        ended = history.tools.ended(tool.number, host)
+        number = stream.sequence_at(tool.stop_s if ended is None else ended.at_s) - 1
+        for sender in stream.senders:
+            if (
+                sender != host
+                and tool.listens_to(stream, sender)
+                and number >= stream.sequence_at(tool.start_s)
+            ):
+                pair = Pair(stream=stream, sender=sender, receiver=host, parts=(), judged=1)
+                yield Violation(pair=pair, number=number, arrived=False, what="lost")
 
 
 def _representative_number(report: _Report, *, arrived: bool) -> int:

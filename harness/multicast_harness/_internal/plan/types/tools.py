@@ -168,6 +168,16 @@ class PlanTool(ABC):
         matching request, assuming that the tool starts without delay.
         """
 
+    def listens_to(self, stream: PlanStream, sender: str) -> bool:
+        """Return whether the tool receives a sender's datagrams of another traffic entry."""
+        del stream, sender
+        return False
+
+    def first_payload(self, host: str, size: int) -> int:
+        """Return the size of the first UDP payload with which a host sends a message of ``size`` bytes."""
+        del host
+        return size
+
     @property
     def largest_payload(self) -> int:
         """The size, in bytes, of the largest UDP payload that the tool lets IP fragment."""

@@ -310,6 +310,10 @@ class PlanCorosync(CorosyncFields):
         """The payload of a full packet. Kronosnet divides messages itself, so IP fragments none of them."""
         return 0 if self.transport is Transport.KNET else self.net_mtu - MULTICAST_HEADER
 
+    def first_payload(self, host: str, size: int) -> int:
+        """Return the size of the first of the packets into which Totem divides a message."""
+        return min(size, self.on(host).largest_payload or size)
+
     def related_packets(
         self, stream: PlanStream, sender: str, receiver: str
     ) -> tuple[tuple[PlanStream, str, str], ...]:

@@ -86,6 +86,15 @@ class PlanMcfirst(PlanTool):
         """
         return ()
 
+    def listens_to(self, stream: PlanStream, sender: str) -> bool:
+        """Return whether a sender's datagrams match the group, the port and the source."""
+        is_multicast = stream.cast.value == Cast.MULTICAST.value
+        return (
+            is_multicast
+            and (stream.group, stream.port) == (self.group, self.port)
+            and self.source in {"", sender}
+        )
+
     def settings(self) -> tuple[str, ...]:
         """Return a short description of each mcfirst setting, for the text form of a plan."""
         return (

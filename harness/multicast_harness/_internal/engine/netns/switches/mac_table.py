@@ -1,4 +1,4 @@
-"""Flush the MAC addresses that the kernel bridge of a lab switch has learned."""
+"""Read and flush the MAC addresses that the kernel bridge of a lab switch has learned."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import socket
 import struct
 from collections.abc import Iterable
 
+from multicast_harness._internal.net.sockets.rtnetlink import dump, parse_attributes
 from multicast_harness._internal.plan.types.devices import PeerKind, Port
 from ..linux.namespaces import inside
 from ..linux.netlink import HEADER, NLM_F_ACK, NLM_F_REQUEST, NetlinkSocket
@@ -16,6 +17,20 @@ _NESTED_PROTINFO = 0x8000 | 12
 _IFLA_BRPORT_FLUSH = 24
 _BODY = struct.Struct("=BxHiII HH HH")
 """An ifinfomsg, followed by an IFLA_PROTINFO attribute that contains one flag (linux/if_link.h)."""
+_RTM_NEWNEIGH, _RTM_GETNEIGH = 28, 30
+_NDA_LLADDR = 2
+_ENTRY = struct.Struct("=B3xi4x")
+"""struct ndmsg: the address family and the interface index."""
+
+
+def learned_ports(namespace: int, mac: bytes) -> set[str]:
+    """Return the ports to which the bridges of a namespace send the frames for a MAC address."""
+    ports = set()
+    with inside(namespace):
+        for message in dump(_RTM_GETNEIGH, _ENTRY.pack(_AF_BRIDGE, 0), _RTM_NEWNEIGH, "MAC addresses"):
+            if parse_attributes(message[_ENTRY.size :]).get(_NDA_LLADDR) == mac:
+                ports.add(socket.if_indextoname(_ENTRY.unpack_from(message)[1]))
+    return ports
 
 
 def flush_switch_ports(namespace: int, ports: Iterable[Port]) -> None:

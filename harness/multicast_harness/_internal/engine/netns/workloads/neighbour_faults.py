@@ -5,6 +5,7 @@ from __future__ import annotations
 import socket
 import struct
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from ipaddress import ip_address
 
 from multicast_harness._internal.analysis.observations.model import NeighbourFault
@@ -13,6 +14,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan
 from ..linux.interfaces import all_addresses
 from ..linux.namespaces import inside
+from ..switches.mac_table import learned_ports
 from .paths import Path
 
 _RTM_NEWNEIGH, _RTM_GETNEIGH = 28, 30
@@ -44,16 +46,18 @@ def find_neighbour_faults(
                 yield NeighbourFault(at_s=at_s, host=host, address=str(neighbour), problem="unresolved")
                 continue
             holders = [owner for owner, addresses in owned.items() if neighbour.packed in addresses]
-            mac_owner = next((owner for owner, addresses in owned.items() if mac in addresses), "")
-            if holders and not any(mac in owned[holder] for holder in holders):
-                yield NeighbourFault(
-                    at_s=at_s,
-                    host=host,
-                    address=str(neighbour),
-                    problem="stale",
-                    mac=mac.hex(":"),
-                    mac_owner=mac_owner,
-                )
+            if not holders:
+                continue
+            others = [
+                owner for owner, addresses in owned.items() if mac in addresses and owner not in holders
+            ]
+            fault = partial(NeighbourFault, at_s=at_s, host=host, address=str(neighbour), mac=mac.hex(":"))
+            if not any(mac in owned[holder] for holder in holders):
+                yield fault(problem="stale", mac_owner=others[0] if others else "")
+                continue
+            for other in plan.hosts:
+                if other.owner in others and other.port in learned_ports(namespaces[other.switch], mac):
+                    yield fault(problem="diverted", mac_owner=other.name)
 
 
 def _read_entries() -> Iterator[tuple[Address, bytes]]:

@@ -23,6 +23,12 @@ message continues from the previous packet.
 """
 _LENGTH = struct.Struct("<H")
 _HEADS = _HEAD.size + _LENGTH.size
+DOWNLIST_BYTES = 1568
+"""The size of the list of departed nodes that each member sends in a new ring (exec/cpg.c).
+
+The list has room for 384 nodes. A path that drops full-sized packets therefore stalls every new ring before
+its votes are counted, however small the application's messages are.
+"""
 
 
 def payload_capacity(net_mtu: int, version: int = 4) -> int:  # noqa: ARG001  a released argument
@@ -34,6 +40,11 @@ def payload_capacity(net_mtu: int, version: int = 4) -> int:  # noqa: ARG001  a 
     """
     headers = 2 * MULTICAST_HEADER + _HEAD.size + _LENGTH.size
     return max(1, net_mtu - headers)
+
+
+def packet_size(message_bytes: int, net_mtu: int) -> int:
+    """Return the size of the first Totem packet of a message."""
+    return MULTICAST_HEADER + _HEADS + min(message_bytes, payload_capacity(net_mtu))
 
 
 class Packer:

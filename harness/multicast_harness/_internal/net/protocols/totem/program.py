@@ -22,19 +22,13 @@ from . import effects as ring
 from .application import Application
 from .config import TotemConfig
 from .node import TotemNode
-from .packing import Packer, fragment, payload_capacity
+from .packing import DOWNLIST_BYTES, Packer, fragment, payload_capacity
 from .transport import Transport, UdpTransport
 
 REAL_HOP_S = 0.0006
 """The time, in seconds, that a real Totem token takes from one node to the next.
 
 The value was measured with corosync 3.1.7 on a single machine under load.
-"""
-_DOWNLIST_BYTES = 1568
-"""The size of the list of departed nodes that each member sends in a new ring (exec/cpg.c).
-
-The list has room for 384 nodes. A path that drops full-sized packets therefore stalls every new ring before
-its votes are counted, however small the application's messages are.
 """
 _DOWNLIST_PREFIX = b"downlist"
 _LEAVE_S = 0.4
@@ -130,7 +124,7 @@ class ClusterNode:
         self.config = config
         own = config.nodes.index(config.own) + 1
         capacity = payload_capacity(config.net_mtu)
-        first_packet = next(fragment(bytes(_DOWNLIST_BYTES), capacity))
+        first_packet = next(fragment(bytes(DOWNLIST_BYTES), capacity))
         self._downlist = _DOWNLIST_PREFIX.ljust(len(first_packet), b"\0")
         """A stand-in for the largest packet of the list of departed nodes."""
         self.totem = TotemNode(

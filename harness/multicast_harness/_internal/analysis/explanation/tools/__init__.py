@@ -1,0 +1,1 @@
+"""Explanations for clusters and probe tools, whose packets differ from their nominal streams."""
