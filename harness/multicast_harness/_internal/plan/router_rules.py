@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
 from ..net.protocols.firewall.loading import load_ruleset
-from ..net.protocols.firewall.outcomes import exact_verdict
+from ..net.protocols.firewall.outcomes import exact_verdict, on_possible_interfaces
 from ..net.protocols.firewall.packet import Direction, Packet
 from ..net.protocols.firewall.packet_state import FlowContext
 from ..net.protocols.firewall.rules import (
@@ -78,6 +78,10 @@ class RouterFirewall:
         """Whether a rule depends on the state of a packet's connection."""
         return any(map(self._ruleset.uses_conntrack, (4, 6)))
 
+    def on_possible_interfaces(self, packet: Packet, direction: Direction) -> list[Packet]:
+        """Return a copy of a packet for each interface that the rules distinguish."""
+        return list(on_possible_interfaces(self._ruleset, packet, direction).values())
+
     def evaluate(
         self, packet: Packet, egress: str = "", direction: Direction = Direction.IN
     ) -> FirewallVerdict:
@@ -96,6 +100,14 @@ class RouterFirewall:
         except TooManyRulesError:
             msg = f"cannot evaluate more than {MAX_RULES} firewall rules for one packet"
             raise UnsupportedRuleError(msg) from None
+
+
+def firewall_at(plan: Plan, node: str, at_s: float) -> RouterFirewall:
+    """Load a node's rules in the order of a lab: its commands, its firewall, and then the timeline steps."""
+    host = plan.host(node)
+    rules = [HostCommand((rule.tool, *rule.arguments), rule.text) for rule in host.firewall]
+    steps = commands_at(plan, node, at_s)[len(host.commands) :]
+    return RouterFirewall(plan, node, (*host.commands, *rules, *steps))
 
 
 @lru_cache(maxsize=64)

@@ -65,20 +65,25 @@ def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = 
                 firewall = root_cause(f"the firewall on {sender} drops the outgoing datagram (rule: {rule})")
             why = f"could not send the datagram because the kernel returned an error: {error}"
             return _stopped_hop(case, hop, why, firewall or linux)
-    program = case.program
-    if program and not (filtered := tool_sender_hop(case, wire or case)).passes:
+    if case.program and not (filtered := tool_sender_hop(case, wire or case)).passes:
         return filtered
-    if not was_sent and is_in_ring(case, sender):
-        return hop  # A stalled ring blocks the application, but corosync itself keeps sending.
-    if program == "omping" and stream.cast is Cast.UNICAST and not flow.sent:
-        return hop  # omping sends no query until the peer has answered its unrecorded initial message.
-    if not was_sent and flow.sent and number >= flow.sent[-1][1]:
-        last = format_time(stream.sent_at(flow.sent[-1][1] - 1))
-        return _stopped_hop(case, hop, f"sent its last datagram at about {last}")
-    if not was_sent:
-        return _stopped_hop(case, hop, "did not send this datagram, according to the run's records")
+    if not was_sent and (why := _describe_unsent(case, number)):
+        return _stopped_hop(case, hop, why)
     why = "sends with TTL 0, so the IPv4 multicast datagram never leaves the host"
     return _stopped_hop(case, hop, why) if stream.is_host_local else hop
+
+
+def _describe_unsent(case: TracedDatagram, number: int) -> str:
+    """Describe a datagram without a record. Return "" if a tool sends other packets in its place."""
+    stream = case.stream
+    sent = case.scene.history.flow(stream.number, case.sender).sent
+    if is_in_ring(case, case.sender):
+        return ""  # A stalled ring blocks the application, but corosync itself keeps sending.
+    if case.program not in {"", "corosync"} and not sent:
+        return ""  # Neither omping's initial message nor the requests of an installed tool are recorded.
+    if sent and number >= sent[-1][1]:
+        return f"sent its last datagram at about {format_time(stream.sent_at(sent[-1][1] - 1))}"
+    return "did not send this datagram, according to the run's records"
 
 
 def tool_sender_hop(case: TracedDatagram, wire: TracedDatagram) -> Hop:

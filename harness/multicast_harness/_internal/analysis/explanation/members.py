@@ -368,11 +368,14 @@ def _not_renewed(
     genuine = [query for query in queries if forgery_of(case, query) is None]
     if not queries:
         yield f"no report refreshed the membership, and {_last_query(case, switch)}"
-        yield from _best_reasons(
-            _query_interval_too_long(case, switch, interval_s),
-            _awaits_query(case, switch, line.at_s) if resumed else (),
-            _no_query(case, switch),
-        )
+        if too_long := _query_interval_too_long(case, switch, interval_s):
+            yield from too_long
+        elif resumed:
+            gap = f"{format_time(since_s)} and {format_time(resumed[0].at_s)}"
+            yield root_cause(f"no query reached {switch} between {gap}")
+            yield from _awaits_query(case, switch, line.at_s)
+        else:
+            yield from _no_query(case, switch)
         return
     if not genuine:
         yield "no report refreshed the membership, and every query since the last report was forged"

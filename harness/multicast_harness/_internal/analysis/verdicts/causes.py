@@ -57,9 +57,11 @@ def _related_traces(history: History, first: Violation) -> Iterator[Explanation]
             for other, sender, receiver in tool.related_packets(stream, pair.sender, pair.receiver):
                 yield explain(history, other, sender, receiver, first.at_s)
             if tool.program == "corosync":  # a fault between any two members holds up the whole ring
-                members = history.clusters.members(tool.number, pair.receiver, first.at_s)
-                for ends in pairwise((*members, *members[:1])) if len(members) > 2 else ():
-                    yield explain(history, stream, *ends, first.at_s)
+                together_s = history.clusters.together_s(tool.number, pair.receiver, pair.sender)
+                at_s = max(first.at_s, together_s) + tool.uneven_s
+                members = history.clusters.members(tool.number, pair.receiver, at_s)
+                for sender, receiver in pairwise((*members, *members[:1])) if len(members) > 2 else ():
+                    yield explain(history, stream, sender, receiver, at_s)
 
 
 def explain_duplicates(history: History, pair: Pair, at_s: float) -> str:

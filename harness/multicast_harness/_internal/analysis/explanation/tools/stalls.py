@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from multicast_harness._internal.analysis.observations.schedule import first_due
 from multicast_harness._internal.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
 from multicast_harness._internal.plan.types.model import Cast
 from multicast_harness._internal.plan.workloads.cluster_pace import totem_mtu
@@ -27,6 +28,8 @@ def trace_stall(case: TracedDatagram, cluster: PlanCorosync) -> LinkTrace | None
 
     Return None if there is no such packet.
     """
+    if not _is_stalled(case, cluster):
+        return None
     for size, purpose in _large_packets(cluster.on(case.sender)):
         trace = _trace(case, cluster, size)
         if not trace.is_dropped:
@@ -38,6 +41,14 @@ def trace_stall(case: TracedDatagram, cluster: PlanCorosync) -> LinkTrace | None
         )
         return replace(trace, cause=sentences(case.scene, trace.cause, effect))
     return None
+
+
+def _is_stalled(case: TracedDatagram, cluster: PlanCorosync) -> bool:
+    """Return whether the receiver has lost more of the next messages than can be waiting for the token."""
+    flow = case.scene.history.flow(case.stream.number, case.sender)
+    start = first_due(case.stream, case.at_s)
+    end = first_due(case.stream, case.at_s + cluster.period_s + cluster.uneven_s)
+    return end <= flow.count and not any(flow.heard.get(case.receiver, b"")[start:end])
 
 
 def _large_packets(settings: PlanCorosync) -> Iterator[tuple[int, str]]:

@@ -13,8 +13,7 @@ from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
 from multicast_harness._internal.net.protocols.firewall.packet import LOOPBACK, Direction, Packet, State
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
 from multicast_harness._internal.net.protocols.fragments import packet_sizes
-from multicast_harness._internal.plan.router_rules import RouterFirewall, commands_at
-from multicast_harness._internal.plan.types.devices import HostCommand
+from multicast_harness._internal.plan.router_rules import RouterFirewall, firewall_at
 from multicast_harness._internal.plan.types.model import Plan, PlanHost
 from multicast_harness._internal.plan.workloads.corosync import TOKEN_BYTES, PlanCorosync
 from multicast_harness._internal.site.cluster import Transport
@@ -52,7 +51,7 @@ def has_stateful_token_filter(plan: Plan, cluster: PlanCorosync) -> bool:
         interface = _interface(plan, cluster, node)
         if not plan.host(interface.owner).firewall:
             continue
-        firewall = _firewall_at(plan, interface.owner, plan.duration_s)
+        firewall = firewall_at(plan, interface.owner, plan.duration_s)
         for peer in cluster.hosts:
             if peer == node:
                 continue
@@ -92,7 +91,7 @@ def _token(plan: Plan, cluster: PlanCorosync, sender: str, receiver: str) -> Pac
 
 def _dropping_rule(plan: Plan, cluster: PlanCorosync, node: str, at_s: float) -> str:
     settings = cluster.on(node)
-    firewall = _firewall_at(plan, _interface(plan, cluster, node).owner, at_s)
+    firewall = firewall_at(plan, _interface(plan, cluster, node).owner, at_s)
     token = _token(plan, cluster, node, node)
     # With equal ports, conntrack takes every token after the first for a reply.
     later = State.ESTABLISHED if token.source_port == token.destination_port else State.NEW
@@ -107,11 +106,3 @@ def _dropping_rule(plan: Plan, cluster: PlanCorosync, node: str, at_s: float) ->
         if not verdict.passes:
             return verdict.by
     return ""
-
-
-def _firewall_at(plan: Plan, node: str, at_s: float) -> RouterFirewall:
-    """Load a node's rules in the order of a lab: its commands, its firewall, and then the timeline steps."""
-    host = plan.host(node)
-    rules = [HostCommand((rule.tool, *rule.arguments), rule.text) for rule in host.firewall]
-    steps = commands_at(plan, node, at_s)[len(host.commands) :]
-    return RouterFirewall(plan, node, (*host.commands, *rules, *steps))
