@@ -6,6 +6,7 @@ The model, the explanations and labs on a kernel without multicast routing share
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import lru_cache
 
 from ..net.protocols.firewall.loading import load_ruleset
@@ -14,6 +15,7 @@ from ..net.protocols.firewall.packet import Direction, Packet
 from ..net.protocols.firewall.packet_state import FlowContext
 from ..net.protocols.firewall.rules import (
     MAX_RULES,
+    Action,
     FirewallVerdict,
     Ruleset,
     TooManyRulesError,
@@ -81,6 +83,20 @@ class RouterFirewall:
     def on_possible_interfaces(self, packet: Packet, direction: Direction) -> list[Packet]:
         """Return a copy of a packet for each interface that the rules distinguish."""
         return list(on_possible_interfaces(self._ruleset, packet, direction).values())
+
+    def fragment_filter(self, packet: Packet) -> str:
+        """Return the dropping rule with a test for fragments that a fragmented packet reaches, or ""."""
+        with suppress(TooManyRulesError):
+            for result in self._ruleset.local_results(Direction.IN, packet, self._addresses, FlowContext()):
+                rule = result.unsupported
+                if (
+                    rule is not None
+                    and rule.action is Action.DROP
+                    and any(match.tests_fragments for match in rule.unknown_matches)
+                    and self._ruleset.sees_fragments(packet.version, result.chain.hook)
+                ):
+                    return rule.text
+        return ""
 
     def evaluate(
         self, packet: Packet, egress: str = "", direction: Direction = Direction.IN

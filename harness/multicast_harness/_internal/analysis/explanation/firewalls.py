@@ -145,9 +145,9 @@ def _message(case: TracedDatagram, source: str, target: str, kind: int) -> Packe
 def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
     host = case.scene.hosts[name]
     if case.program and host.owner in case.scene.plan.linux_hosts:
-        from .tools.loaded_rules import find_loaded_rule  # noqa: PLC0415  most hosts have no Linux state
+        from .lab_hosts.loaded_rules import find_loaded_rule  # noqa: PLC0415  most hosts have no Linux state
 
-        if rule := find_loaded_rule(case, host, direction, packet, describe_programs(case, name)):
+        if rule := find_loaded_rule(case, host, direction, packet):
             return rule
     if not host.firewall:
         return ""

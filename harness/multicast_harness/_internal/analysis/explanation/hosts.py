@@ -155,7 +155,7 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     rule = drops_tool_datagram(case, host.name, Direction.IN)
     why = _describe_incoming_drop(case, rule) if rule else _describe_pause(case, host.name)
     if not why and delivered is False:
-        why = _describe_full_reassembly(case)
+        why = _describe_fragment_filter(case) or _describe_full_reassembly(case)
     if why:
         return _stopped_hop(case, hop, why)
     if reached and delivered is False and rule is None:
@@ -169,11 +169,23 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
 
 
 def _describe_incoming_drop(case: TracedDatagram, rule: str) -> str:
-    dropped = "the datagram"
-    if drops_only_fragments(case, case.receiver):
-        size = case.payload + HEADER_BYTES[case.stream.group.version]
-        dropped = f"a fragment of the IPv{case.stream.group.version} packet of {size} bytes"
+    dropped = _describe_fragment(case) if drops_only_fragments(case, case.receiver) else "the datagram"
     return f"drops {dropped} in its firewall (rule: {rule})"
+
+
+def _describe_fragment_filter(case: TracedDatagram) -> str:
+    """Name a rule that tests for fragments. The test is not evaluated, so it explains only a known loss."""
+    if len(case.fragments) == 1:
+        return ""
+    from .lab_hosts.loaded_rules import find_fragment_filter  # noqa: PLC0415  most datagrams are not fragmented
+
+    rule = find_fragment_filter(case, case.scene.hosts[case.receiver])
+    return rule and f"probably drops {_describe_fragment(case)} in its firewall (rule: {rule})"
+
+
+def _describe_fragment(case: TracedDatagram) -> str:
+    version = case.stream.group.version
+    return f"a fragment of the IPv{version} packet of {case.payload + HEADER_BYTES[version]} bytes"
 
 
 def _describe_full_reassembly(case: TracedDatagram) -> str:

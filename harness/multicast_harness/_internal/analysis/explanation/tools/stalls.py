@@ -69,6 +69,6 @@ def _trace(case: TracedDatagram, cluster: PlanCorosync, size: int) -> LinkTrace:
     hops = (
         tool_sender_hop(case, wire),
         *(wire.tracer(wire) if wire.tracer else ()),
-        receiver_hop(networks(wire)[-1][0], unwanted="", reached=True, delivered=None),
+        receiver_hop(networks(wire)[-1][0], unwanted="", reached=True, delivered=False),
     )
     return LinkTrace(hops=hops, cause=next((hop.cause for hop in hops if hop.passes is False), ""))

@@ -141,6 +141,11 @@ class UnknownMatch:
     header: RangeCondition | None = None
 
     @property
+    def tests_fragments(self) -> bool:
+        """Whether the match examines the fragmentation fields of IPv4 or the fragment header of IPv6."""
+        return self.name in {"-f", "-m frag", "ip frag-off", "exthdr frag"} or self.name.startswith("frag ")
+
+    @property
     def assumed(self) -> bool | None:
         """The usual result after negation, or None if there is no usual result."""
         return None if self.usual is None else self.usual is not self.negated

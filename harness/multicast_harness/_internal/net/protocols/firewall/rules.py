@@ -372,14 +372,16 @@ class Ruleset:
         whole, walk = PacketState(direction, packet, own), PacketWalk(context)
         pieces = tuple(whole.fragment(number) for number in range(len(packet.fragments)))
         for hook in HOOKS[direction]:
-            in_pieces = (
-                pieces and hook in _SEE_FRAGMENTS[packet.version] and not self._uses_conntrack[packet.version]
-            )
+            in_pieces = pieces and self.sees_fragments(packet.version, hook)
             for passage in pieces if in_pieces else (whole,):
                 for chain, chains in self._bases[packet.version, hook]:
                     yield walk.pass_base(passage, chain, chains, self._table_keys[id(chains)])
             if in_pieces:
                 whole.reassemble(pieces[0])
+
+    def sees_fragments(self, version: int, hook: str) -> bool:
+        """Return whether a hook precedes the reassembly of a host's own packets."""
+        return hook in _SEE_FRAGMENTS[version] and not self._uses_conntrack[version]
 
     def base_chains(self, version: int, hook: str) -> tuple[tuple[Chain, dict[str, Chain]], ...]:
         """Return the base chains of a netfilter hook in evaluation order.

@@ -1,0 +1,42 @@
+"""Evaluate the firewall rules that a node has loaded through its settings, its commands or its boot."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.plan.router_rules import RouterFirewall, firewall_at, has_only_rules
+from multicast_harness._internal.plan.types.model import PlanHost
+from ..subject import TracedDatagram
+
+
+def find_loaded_rule(case: TracedDatagram, host: PlanHost, direction: Direction, packet: Packet) -> str:
+    """Return the rule that certainly drops a packet, or an empty string."""
+    if (firewall := _loaded_firewall(case, host.owner)) is None:
+        return ""
+    packets = [replace(packet, interface=host.interface)]
+    if _runs_programs(case, host.owner) or not has_only_rules(case.scene.plan, host.owner):
+        # The node may have moved its address to another interface, such as a bridge.
+        packets = firewall.on_possible_interfaces(packet, direction)
+    try:
+        verdicts = [firewall.evaluate(each, direction=direction) for each in packets]
+    except UnsupportedRuleError:
+        return ""
+    return "" if any(verdict.passes for verdict in verdicts) else verdicts[0].by
+
+
+def find_fragment_filter(case: TracedDatagram, host: PlanHost) -> str:
+    """Return the rule against fragments that an incoming datagram meets, or an empty string."""
+    firewall = _loaded_firewall(case, host.owner)
+    packet = replace(case.to_packet(case.fragments), interface=host.interface)
+    return "" if firewall is None else firewall.fragment_filter(packet)
+
+
+def _loaded_firewall(case: TracedDatagram, node: str) -> RouterFirewall | None:
+    """Return the rules of a node at the traced time, or None if they are unknown."""
+    return None if _runs_programs(case, node) else firewall_at(case.scene.plan, node, case.at_s)
+
+
+def _runs_programs(case: TracedDatagram, node: str) -> bool:
+    return bool(case.scene.hosts[node].init or case.scene.history.programs.started_on(node, case.at_s))
