@@ -166,4 +166,8 @@ blamed:
   suspended-vlan: [birch, suspended]
   tag-mismatch: [A3, tag]
 # The variants whose cause does not name what the description blames, with the reason.
-unnamed: {}
+unnamed:
+  two-names-one-group::node1-and-pve39: The variant expects only the contents of a snooping table, so there is no datagram to trace.
+  bonds-change-over::as-found: The cause is the missing querier. It omits the failover, which has moved the node to the other switch.
+  querier-cuts-members-off::igmp-version-2: >-
+    The cause names the late first query and the host's slow answer. Report suppression behind a switch without snooping is not traced.

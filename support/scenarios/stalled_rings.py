@@ -9,12 +9,13 @@ _PORTS_ONLY = [
     "-A INPUT -p udp --dport 5404:5405 -j ACCEPT",
 ]
 _FRAGMENTS = "-t raw -A PREROUTING -f -j DROP"
-LENGTH_RULE = "-A INPUT -p udp -m length --length 1200:9000 -j DROP"
+_LENGTH = "-A INPUT -p udp -m length --length 1200:9000 -j DROP"
 FAULTS = {
     "mtu": ({"trunk": {"mtu": 1400}}, "MTU of 1400"),
     "jumbo": ({"mtu": 9000, "trunk": {"mtu": 1500}, "ring": {"netmtu": 8000}}, "MTU of 1500"),
     "black-hole": ({"trunk": {"impair": {"loss": "100%", "larger_than": 1000}}}, "larger than 1000"),
-    "length": ({"n3": {"firewall": {"iptables": [LENGTH_RULE]}}}, LENGTH_RULE),
+    "length": ({"n3": {"firewall": {"iptables": [_LENGTH]}}}, _LENGTH),
+    "command": ({"n3": {"linux": {"commands": [f"iptables {_LENGTH}"]}}}, _LENGTH),
     "ipv4-fragments": ({"mtu": 1400, "n3": {"firewall": {"iptables": [_FRAGMENTS]}}}, _FRAGMENTS),
     "ipv6-fragments": (
         {"n3": {"firewall": {"ip6tables": _PORTS_ONLY}}, "ring": {"group": "ff05::beef:1"}},

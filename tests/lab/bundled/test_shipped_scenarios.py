@@ -25,6 +25,7 @@ from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.scenario.model import VariantRole
 
+from support.scenarios.blamed_causes import check_fault_cause
 from support.scenarios.bundled import PLANS
 from support.scenarios.contradictions import undetected_contradictions
 
@@ -134,3 +135,8 @@ def test_expectations_distinguish_fault_from_fix(fault, fix, runs):
 @pytest.mark.parametrize("name", PLANS)
 def test_run_fails_each_contradicted_bound(name, runs):
     assert undetected_contradictions(*runs.observed(name)) == []
+
+
+@pytest.mark.parametrize("name", [name for name, plan in PLANS.items() if plan.role == "fault"])
+def test_fault_variant_names_the_blamed_cause(name, runs):
+    check_fault_cause(*runs.observed(name))

@@ -66,6 +66,45 @@ expect:
   - {connects: ssh, at: 320s, to: unplugged}
   - {connects: ssh, at: 320s, result: none}
 """
+SHARED_MAC = """\
+scenario: A standby has the virtual MAC address of its master
+duration: 12s
+network:
+  switches: {sw: {profile: class-d}}
+  nodes:
+    pc: {on: sw}
+    master:
+      on: sw
+      linux:
+        commands:
+          - sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2
+          - ip link add vrrp link eth0 address 00:00:5e:00:01:07 type macvlan
+          - sysctl -w net.ipv6.conf.vrrp.disable_ipv6=1
+          - ip address add 10.77.0.100/32 dev vrrp
+          - ip link set vrrp up
+    standby:
+      on: sw
+      linux: {commands: ["ip link add vrrp link eth0 address 00:00:5e:00:01:07 type macvlan"]}
+traffic:
+  web: {connections: {master: 10.77.0.100}, from: pc, protocol: tcp, port: 80}
+timeline: [{at: 5s, STEP}]
+expect: [{connects: web, at: 2s}, {connects: web, at: 8s}]
+"""
+
+
+@pytest.mark.parametrize(
+    ("step", "is_diverted"),
+    [("linux: {node: standby, commands: [ip link set vrrp up]}", True), ("link_down: master", False)],
+    ids=["standby-sends", "standby-is-silent"],
+)
+def test_host_with_the_same_mac_is_blamed_only_if_the_switch_has_learned_it(tmp_path, step, is_diverted):
+    file = tmp_path / "a.scenario.yaml"
+    file.write_text(SHARED_MAC.replace("STEP", step))
+
+    before, after = run_scenario(file, backend="virtual", folder=tmp_path).verdicts
+
+    assert (before.status, after.status) == (Status.PASSED, Status.FAILED)
+    assert ("standby" in after.cause) is is_diverted
 
 
 def run(folder, text):

@@ -7,8 +7,10 @@ from multicast_harness._internal.analysis.explanation import HopKind, explain
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.judge import judge
 
+from support.scenarios.blamed_causes import check_fault_cause
+from support.scenarios.explanation_claims import contradicted_claims
 from support.scenarios.predicted import plan_of, records_of
-from tests.model.shipped import by_file, records
+from tests.model.shipped import by_file, by_plan, records
 
 WITH_STREAMS = by_file(lambda file: file.stem.removesuffix(".scenario"), lambda plan: bool(plan.streams))
 MAX_STREAMS = 6
@@ -48,7 +50,14 @@ def test_traced_path_matches_predicted_delivery(plans):
             if stop is not None and stop.kind is HopKind.SWITCH:
                 assert stop.because, where
             assert found.summary.endswith("."), where
+            assert not list(contradicted_claims(history, stream, found)), where
         assert compared, f"{plan.name}: no sampled datagram has an observed outcome"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("plan", by_plan(lambda plan: plan.role == "fault"))
+def test_fault_variant_names_the_blamed_cause(plan):
+    check_fault_cause(plan, records(plan.name))
 
 
 def test_in_flight_loss_is_explained_by_subsequent_link_down(tmp_path):

@@ -41,6 +41,13 @@ def test_loss_depends_on_neither_start_nor_seed(tmp_path, start, seed):
     assert not outcome.assumptions
 
 
+def test_cause_names_the_flooded_stream(tmp_path):
+    (verdict,) = predict(plan_of(tmp_path, overloaded_port())).outcome.verdicts
+
+    assert "camera" in verdict.cause
+    assert "flooded to arm" in verdict.cause
+
+
 def test_cause_names_the_stream_that_fills_the_queue(tmp_path):
     history = history_of(plan_of(tmp_path, overloaded_port()))
     control = history.plan.streams[0]

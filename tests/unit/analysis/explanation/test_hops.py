@@ -480,9 +480,9 @@ def test_unsupported_firewall_rule_is_quoted_only_without_other_cause():
 def test_unexplained_loss_reports_unknown_cause():
     found = explained(SPEED_ONE, ALL_MEMBERS)
     assert found.stopped_at is None
-    assert (
-        found.summary
-        == "The cause is unknown: according to the run's records, every hop forwards the datagram."
+    assert found.summary == (
+        "The cause is unknown: according to the run's records, every hop forwards the datagram. "
+        "The datagram was last seen when n1 sent it."
     )
 
 

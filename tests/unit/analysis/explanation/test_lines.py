@@ -85,7 +85,8 @@ def test_dropping_hop_is_never_omitted():
 
 def test_mismatch_between_trace_and_delivery_is_reported():
     assert hop_lines(explained(SPEED_ONE, [mode(), member("p2")]))[-1] == (
-        "The cause is unknown: according to the run's records, every hop forwards the datagram."
+        "The cause is unknown: according to the run's records, every hop forwards the datagram. "
+        "The datagram was last seen when n1 sent it."
     )
     assert hop_lines(explained(SPEED_ONE, NO_QUERIER, fate=came))[-1] == (
         "The datagram was delivered, but the run's records do not show how it passed sw1:p2."

@@ -144,7 +144,7 @@ def _message(case: TracedDatagram, source: str, target: str, kind: int) -> Packe
 
 def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
     host = case.scene.hosts[name]
-    if case.program and host.owner in case.scene.plan.linux_hosts:
+    if case.program and describe_changers(case, name):
         from .lab_hosts.loaded_rules import find_loaded_rule  # noqa: PLC0415  most hosts have no Linux state
 
         if rule := find_loaded_rule(case, host, direction, packet):

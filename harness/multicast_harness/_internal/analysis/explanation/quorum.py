@@ -36,7 +36,8 @@ def explain_quorum(history: History, cluster: PlanCorosync, node: str, at_s: flo
         return sentences(scene, f"{node} is paused")
     state = history.clusters.quorum(cluster.number, node, at_s)
     if state is None:
-        return ""
+        has_reports = history.clusters.quorum_reports(cluster.number, node) is not None
+        return sentences(scene, f"{node} has not reported any votes") if has_reports else ""
     case = _QuorumCase(scene, cluster, state, at_s)
     clauses = case.why_quorate() if state.quorate else case.why_not_quorate()
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, *clauses)))

@@ -255,7 +255,9 @@ class _PortRules:
         """Explain the drop of an unregistered group. With any other setting, a router port would get it."""
         case = self._case
         is_wanted = case.scene.hosts[case.receiver].forwards or not explain_not_reported(case)
-        if not is_wanted or self._port not in self._tables.router_ports:
+        # A host on the port itself can register the group, so its missing membership is the cause.
+        is_local = case.scene.peer(self._switch, self._port) == case.receiver and not explain_not_wanted(case)
+        if not is_wanted or is_local or self._port not in self._tables.router_ports:
             yield from self._why_not_egress()
             return
         yield root_cause(
@@ -276,6 +278,8 @@ class _PortRules:
         if not config.snooping:
             why = f"{switch} floods all groups because {self._protocol.upper()} snooping is disabled"
             return why, iter(()), self._setting("snooping")
+        if mode is not None and mode.cause.kind is CauseKind.TABLE_OVERFLOWED:
+            return self._describe_overflow(), self._mode_since(), self._setting("most_groups")
         if self._case.is_native(switch) and (hidden := self._inferred_flooding()):
             return hidden, iter(()), self._setting("flood_until")
         if self._waits_for_a_querier():
@@ -285,6 +289,10 @@ class _PortRules:
             return f"{switch} floods all groups because snooping has not started yet", iter(()), ""
         return f"{switch} floods all groups{in_brackets(mode.cause)}", self._mode_since(), ""
 
+    def _describe_overflow(self) -> str:
+        limit = count(self._config.most_groups, "group")
+        return f"{self._switch} floods all groups because its snooping table overflowed (limit: {limit})"
+
     def _inferred_flooding(self) -> str:
         """Infer why a Linux bridge floods multicast although the bridge has not reported any flooding.
 
@@ -292,8 +300,7 @@ class _PortRules:
         """
         room, known = self._config.most_groups, len(self._tables.groups)
         if 0 < room <= known:
-            limit = count(room, "group")
-            return f"{self._switch} floods all groups because its snooping table overflowed (limit: {limit})"
+            return self._describe_overflow()
         lines = self._case.querier_lines(self._switch)
         if not lines or not lines[-1].present:
             return ""

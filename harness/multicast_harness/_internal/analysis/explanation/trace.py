@@ -62,7 +62,8 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
     """Explain why the last datagram scheduled at or before ``at_s`` was or was not delivered.
 
     If no datagram was scheduled by then, explain why. If the loss outlasts its cause, the summary also
-    explains the end of the loss. Raises KeyError if a host is not in the plan.
+    explains the end of the loss. For a tool, the trace may show a later packet of the same loss.
+    Raises KeyError if a host is not in the plan.
     """
     at_s = skip_start_up(history, stream, sender, receiver, at_s)
     found = _explain_datagram(history, stream, sender, receiver, at_s)
@@ -130,11 +131,8 @@ def _explain_datagram(
         found = _explain_knet(case, cluster, delivered)
     else:
         found = _explain_hops(case, number, delivered)
-    if (
-        cluster is None
-        or delivered
-        or any(hop.passes is False and not hop.is_transient for hop in found.hops)
-    ):
+    is_explained = any(hop.passes is False and not hop.is_transient for hop in found.hops)
+    if cluster is None or delivered or is_explained:
         return found
     return _explain_stall(case, cluster, delivered) or found
 
@@ -553,12 +551,14 @@ def _describe_last_sighting(case: TracedDatagram) -> str:
     if stream.cast is Cast.MULTICAST and not case.program:  # a tool may send a separate copy for each peer
         flow, number = history.flow(stream.number, case.sender), _number(history, stream, case.at_s)
         path = _devices_on_path(case)
-        for host, row in (*flow.heard.items(), *flow.flooded.items()):
+        for host, row in sorted((*flow.heard.items(), *flow.flooded.items())):
             if host == case.sender or not row[number]:
                 continue
             for device in _devices_on_path(replace(case, receiver=host)):
                 if device in path[furthest + 1 :]:
                     furthest, place = path.index(device), f"at {device}, which forwarded it towards {host}"
+            if furthest == len(path) - 1:
+                break
     return f"the datagram was last seen {place}"
 
 

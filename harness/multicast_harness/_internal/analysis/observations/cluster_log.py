@@ -68,6 +68,13 @@ class ClusterLog:
             if isinstance(record, ClusterFormed):
                 self._rings.setdefault((record.tool, record.host), []).append(record)
 
+    def require_quorum_reports(self, cluster: int) -> None:
+        """Treat the nodes of a cluster as inquorate until they report quorum, even if no node ever reports.
+
+        The installed corosync reports nothing if its first ring never finishes synchronising.
+        """
+        self._quorum.setdefault(cluster, {})
+
     def is_running(self, node: str, at_s: float) -> bool:
         """Return whether a node is powered on at ``at_s``, and no step has stopped its corosync."""
         return is_running(self.stops, node, at_s)

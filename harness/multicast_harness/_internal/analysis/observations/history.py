@@ -195,6 +195,9 @@ class History:
         self.steps = tuple(steps)
         self.tools = ToolLog(continue_numbers(tools, self.plan))
         self.clusters = ClusterLog(tools, self.plan)
+        if not self.is_from_earlier_release:
+            for tool in self.plan.tools:
+                self.clusters.require_quorum_reports(tool.number)
         self.tool_exits = tuple(record for record in tools if isinstance(record, ToolEnded | ToolCrashed))
         self._take_tools()
         self.impairments = tuple(impairments)

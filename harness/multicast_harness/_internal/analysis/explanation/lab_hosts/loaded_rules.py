@@ -7,6 +7,7 @@ from dataclasses import replace
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
 from multicast_harness._internal.plan.router_rules import RouterFirewall, firewall_at, has_only_rules
+from multicast_harness._internal.plan.types.devices import HostCommand
 from multicast_harness._internal.plan.types.model import PlanHost
 from ..subject import TracedDatagram
 
@@ -35,7 +36,15 @@ def find_fragment_filter(case: TracedDatagram, host: PlanHost) -> str:
 
 def _loaded_firewall(case: TracedDatagram, node: str) -> RouterFirewall | None:
     """Return the rules of a node at the traced time, or None if they are unknown."""
-    return None if _runs_programs(case, node) else firewall_at(case.scene.plan, node, case.at_s)
+    if not _runs_programs(case, node):
+        return firewall_at(case.scene.plan, node, case.at_s)
+    log = case.scene.history.multicast.get(node)
+    if log is None or (seen := log.filters_at(case.at_s)) is None:
+        return None
+    commands = []
+    for tool, text in zip(seen.tools, seen.rules, strict=False):
+        commands.append(HostCommand((tool, "-f", "-") if tool == "nft" else (tool,), text))
+    return RouterFirewall(case.scene.plan, node, commands)
 
 
 def _runs_programs(case: TracedDatagram, node: str) -> bool:
