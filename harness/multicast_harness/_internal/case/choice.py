@@ -84,12 +84,23 @@ def choose_fix(
     fix = _describe(completed, selection.parts, causes, ranking)
     translations = remaining_translations(fix.change, causes, reading.facts, ranking.site)
     fix = replace(fix, remaining=(*fix.remaining, *translations))
+    if for_first and for_first[0].fix.is_verified and not fix.is_verified:
+        fix = _with_manual_alternative(fix, for_first[0], ranking)
     findings = list(_implied_faults(selection, fix, ranking))
     if ranking.needs is None or fix.change.is_manual:
         fix = _with_start_advice(fix, reading, causes)
     else:
         fix = _with_starts(fix, ranking.needs, ranking.site)
     return ChosenFix(report=fix, parts=completed.parts), findings
+
+
+def _with_manual_alternative(fix: CaseFix, verified: Proposal, ranking: Ranking) -> CaseFix:
+    """Add a note if a verified fix was passed over because it cannot be written."""
+    obstacles = ranking.evaluate([verified]).change.obstacles
+    if not obstacles or fix.change.obstacles:
+        return fix
+    note = f"the {verified.fix.tested_in} has verified another fix, which cannot be written: {obstacles[0]}"
+    return replace(fix, notes=(note, *fix.notes))
 
 
 def _with_blocked_needs(selection: Selection, ranking: Ranking) -> Selection:
