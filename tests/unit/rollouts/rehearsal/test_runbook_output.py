@@ -11,7 +11,7 @@ from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.rollouts.procedures.instructions.model import Instructions
 from multicast_harness._internal.rollouts.procedures.instructions.shell import MISSING_FUNCTIONS
 from multicast_harness._internal.rollouts.rehearsal import runbook
@@ -182,6 +182,27 @@ def test_rehearsed_way_back_has_commands_in_the_folder(example):
 
     assert code == ExitCode.UNVERIFIED
     assert list(Path("steps").glob("1-*/rollback/1-start-corosync-on-hv1/apply/1-hv1.sh"))
+
+
+def test_runbook_is_printed_if_its_file_cannot_be_written(example, monkeypatch, capsys):
+    def fail(*_arguments, **_options):
+        raise HostError("the disk is full", "free some space")
+
+    monkeypatch.setattr("multicast_harness._internal.cli.configs.change_options.write_output", fail)
+    execute(["rehearse", "running", "--step", "restart corosync on hv1", "--no-lab", "--html", "r.html"])
+
+    assert "systemctl restart corosync" in capsys.readouterr().out
+
+
+def test_title_does_not_quote_a_secret_of_a_host(example):
+    shutil.copytree("running", "new")
+    with Path("new/hv1/etc/network/interfaces").open("a") as file:
+        file.write("    post-up ipmitool -U admin -P hunter2 lan print\n")
+
+    (step,) = rehearse("running", "new", step=["apply hv1 network"], lab=False).runbook.steps
+
+    assert step.title != step.text
+    assert "hunter2" not in step.title
 
 
 def test_folder_of_the_input_is_rejected_before_the_rehearsal(example):

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
-from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.output import check_output_folder
 from multicast_harness._internal.scenario.file_names import SUFFIXES
 from multicast_harness._internal.terminal import terminal_width
@@ -170,8 +171,9 @@ def command(
         else:
             is_saved = bool(html or markdown or (steps_folder and is_complete and result.safe_runbook))
             click.echo("\n".join(result.lines(show_all=show_all, width=terminal_width(), is_saved=is_saved)))
-        for file in reports:
-            file.write(result)
+        with _runbook_on_error(result, is_printed=wants_json or show_all):
+            for file in reports:
+                file.write(result)
 
     def on_incomplete(result: Rehearsal) -> None:
         report(result, is_complete=False)
@@ -192,11 +194,23 @@ def command(
     finally:
         progress.clear()
     report(result)
-    for file in scenarios:
-        _write_scenario(result, file)
-    if steps_folder is not None:
-        _write_steps(result, steps_folder)
+    with _runbook_on_error(result, is_printed=wants_json or show_all):
+        for file in scenarios:
+            _write_scenario(result, file)
+        if steps_folder is not None:
+            _write_steps(result, steps_folder)
     return result.exit_code
+
+
+@contextmanager
+def _runbook_on_error(result: Rehearsal, *, is_printed: bool) -> Iterator[None]:
+    """Print the runbook if a file cannot be written, so that the rehearsal need not be repeated."""
+    try:
+        yield
+    except HarnessError:
+        if not is_printed:
+            click.echo("\n".join(result.procedure_lines(width=terminal_width())))
+        raise
 
 
 def _reports(markdown: Path | None, junit: Path | None, html: Path | None) -> list[ReportFile[Rehearsal]]:

@@ -33,7 +33,8 @@ def overview_lines(runbook: Runbook, *, has_effects: bool) -> Iterator[str]:
     problem = "the new state is faulty" if runbook.trial.is_safe else "not safe"
     yield runbook.title + (":" if runbook.has_commands else f" ({problem}, so the commands are omitted):")
     for step in runbook.steps:
-        yield f"  {step.number}. {step.title}"
+        at_s = step.result.slot.at_s - runbook.all_steps[0].result.slot.at_s
+        yield f"  {step.number}. {step.title}" + (f" (at {at_s} s)" if has_effects else "")
         for line in _effect_lines(step) if has_effects else _warning_lines(step):
             yield f"       {line}"
     if not runbook.has_commands:
