@@ -129,7 +129,7 @@ def survivors(case):
 
 def passing_variants(case, folder):
     """Return the variants of a case's scenario, after checking that each of them passes in the model."""
-    text = case.as_scenario()
+    text = case.as_scenario(shrink=False)
     for plan in build_all(folder / "case.scenario.yaml", text=text):
         assert {verdict.status.value for verdict in predict(plan).outcome.verdicts} == {"passed"}
     return yaml.safe_load(text)["variants"]

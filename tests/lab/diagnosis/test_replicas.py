@@ -95,10 +95,10 @@ def test_routing_rule_is_found_fixed_and_written_as_a_scenario(archives, tmp_pat
     assert (fix["verified"], fix["tested_in"]) == (True, "replica")
     assert fix["steps"][0]["commands"] == ["ip rule del priority 7 from all to 10.0.0.0/30 blackhole"]
     assert not any("undo" in note for note in fix["notes"])
-    main, _, bulk = scenario.read_text().partition("\nassumptions:")
-    assert len(main.splitlines()) < 100
-    assert all(text in main for text in ("ip rule add priority 7", "restart_corosync: n3"))
-    assert "ip route add blackhole 192.0.2.0/24" in bulk
+    written = scenario.read_text()
+    assert len(written.splitlines()) <= 80
+    assert all(text in written for text in ("ip rule add priority 7", "restart_corosync: n3"))
+    assert not any(text in written for text in ("192.0.2.0/24", "dport 23", "nodelist"))
     fault, fixed = build_all(scenario)
     assert (len(fault.expectations), len(fixed.expectations)) == (2, 2)
 
@@ -117,9 +117,9 @@ def test_scenario_contains_the_whole_fix_or_is_not_written(archives):
         return replace(case, fix=replace(case.fix, parts=(*case.fix.parts, propose("another part", [edit]))))
 
     deletion = "ip route del blackhole 192.0.2.0/24"
-    assert deletion in with_part(HostCommands(device="n1", commands=(deletion,))).as_scenario()
+    assert deletion in with_part(HostCommands(device="n1", commands=(deletion,))).as_scenario(shrink=False)
     with pytest.raises(NoScenarioError):
-        with_part(ManualEdit(device="n1", text="replace the cable")).as_scenario()
+        with_part(ManualEdit(device="n1", text="replace the cable")).as_scenario(shrink=False)
 
 
 def test_host_that_answers_no_arp_request_is_found_although_it_works_at_first(archives):
@@ -137,8 +137,13 @@ def test_fault_outside_the_hosts_is_injected_and_reported_as_a_hypothesis(archiv
     assert {"one-way-loss", "total-loss"} <= {match["kind"] for match in matches}
     assert all(match["devices"] == ["n3"] and match["command"] for match in matches)
     assert matches[0]["command"] in case.as_html()
-    fault, _ = build_all(Path("case.scenario.yaml"), text=case.as_scenario())
+    fault, _ = build_all(Path("case.scenario.yaml"), text=case.as_scenario(shrink=False))
     assert fault.actions
+
+    first = case.reading.faults[0]
+    querier = replace(first, kind=replace(first.kind, key="snooping-without-querier"))
+    with pytest.raises(NoScenarioError):
+        replace(case, reading=replace(case.reading, causes=(querier, *case.reading.causes))).as_scenario()
 
 
 def test_switch_setting_is_found_in_the_same_search(archives, tmp_path):
@@ -157,7 +162,7 @@ def test_switch_setting_is_found_in_the_same_search(archives, tmp_path):
         ("interface GigabitEthernet1/0/3", " no shutdown")
     ]
     # The port is shut down under the running cluster, and enabled again later.
-    fault, fix = build_all(Path("case.scenario.yaml"), text=case.as_scenario())
+    fault, fix = build_all(Path("case.scenario.yaml"), text=case.as_scenario(shrink=False))
     assert (len(fault.configure_steps), len(fix.configure_steps)) == (1, 2)
 
 
@@ -200,7 +205,7 @@ def test_dropped_queries_are_found_with_snooping_switches(archives):
     assert case.report.fix.is_verified
     assert not any("undo" in note for note in case.report.fix.notes)
     assert any("assumed to snoop" in entry.reason for entry in case.report.assumptions)
-    assert "querier" in case.as_scenario()
+    assert "querier" in case.as_scenario(shrink=False)
 
 
 def test_one_exemption_covers_two_rules_of_a_chain(archives):
@@ -221,7 +226,7 @@ def test_second_vrrp_master_is_traced_to_a_firewall_rule(archives):
     assert "web is MASTER on n1 and n3" in report.replica.state
     assert [(cause.host, cause.quote) for cause in report.replica.causes] == [("n3", "ip ttl 255 drop")]
     assert report.fix.is_verified
-    assert "pattern: keepalived" in case.as_scenario()
+    assert "pattern: keepalived" in case.as_scenario(shrink=False)
 
 
 def test_ctrl_c_keeps_the_findings_and_removes_the_lab(archives, tmp_path, monkeypatch):

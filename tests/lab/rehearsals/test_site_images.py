@@ -53,7 +53,7 @@ def test_replica_runs_the_image(tmp_path):
     site = tmp_path / "corosync-rule"
     (site / "version.txt").write_text(f"root@n1:~# corosync -v\n{VERSION['corosync -v']}")
     case = diagnose_case(site, within_s=0, image=IMAGE)
-    assert_keeps_image_and_versions(case.as_scenario(), tmp_path)
+    assert_keeps_image_and_versions(case.as_scenario(shrink=False), tmp_path)
 
 
 def test_image_without_corosync_is_rejected(tmp_path, monkeypatch):

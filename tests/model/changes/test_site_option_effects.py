@@ -144,7 +144,7 @@ def test_diagnosis_passes_its_options_to_the_written_fix() -> None:
 @pytest.mark.parametrize("fencing", [None, "sbd"])
 def test_scenario_of_a_diagnosis_has_only_a_specified_policy(fencing: str | None) -> None:
     case = diagnose_case(SUPPORT_CASE, fencing=fencing, lab=False, within_s=60)
-    Path("case.scenario.yaml").write_text(case.as_scenario())
+    Path("case.scenario.yaml").write_text(case.as_scenario(shrink=False))
     assert policy_of(load_scenario("case.scenario.yaml", "fix")) == fencing
 
 

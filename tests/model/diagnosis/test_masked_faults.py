@@ -59,7 +59,7 @@ def passes(variant):
 def test_fix_variant_needs_both_parts_of_the_fix(tmp_path, first):
     case = diagnose(tmp_path, first, {3: other_port()})
     assert case.report.reproduction.status is ReproductionStatus.PARTLY_REPRODUCED
-    scenario = load(Path("case.scenario.yaml"), text=case.as_scenario())
+    scenario = load(Path("case.scenario.yaml"), text=case.as_scenario(shrink=False))
     fault, fix = scenario_sections(scenario.variant("fault")), scenario.variant("fix")
     assert passes(fix)
     for section in ("network", "traffic"):
@@ -76,13 +76,13 @@ def test_fault_outside_the_model_prevents_the_scenario_and_the_verification(tmp_
     assert case.report.reproduction.status is ReproductionStatus.PARTLY_REPRODUCED
     assert not case.report.fix.is_verified
     with pytest.raises(NoScenarioError):
-        case.as_scenario()
+        case.as_scenario(shrink=False)
 
 
 def test_single_fault_is_verified_and_has_a_scenario_only_for_its_own_fix(tmp_path):
     case = diagnose(tmp_path, "vlan", {})
     assert case.report.fix.is_verified
-    assert case.as_scenario()
+    assert case.as_scenario(shrink=False)
 
     (part,) = case.fix.parts
     sysctl = HostCommands(device="n1", commands=("sysctl -w net.ipv4.conf.all.arp_ignore=0",))
@@ -90,7 +90,7 @@ def test_single_fault_is_verified_and_has_a_scenario_only_for_its_own_fix(tmp_pa
     combined = replace(part, fix=replace(part.fix, tested_in="replica"), causes=part.causes * 2)
     for parts in ((part, propose("answer ARP requests", [sysctl])), (incomplete,), (combined,)):
         with pytest.raises(NoScenarioError):
-            replace(case, fix=replace(case.fix, parts=parts)).as_scenario()
+            replace(case, fix=replace(case.fix, parts=parts)).as_scenario(shrink=False)
 
 
 def test_summary_names_another_device_before_a_second_effect_of_one_access_list(tmp_path):

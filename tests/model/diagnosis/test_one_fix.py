@@ -77,7 +77,7 @@ def imported(site, replays):
 def variants(case):
     """Return the variants of the scenario. Without a symptom, none is written, so they are derived here."""
     if case.simulation.shows_symptom or case.simulation.filtered or case.simulation.replayed:
-        scenario = load(Path("case.scenario.yaml"), text=case.as_scenario())
+        scenario = load(Path("case.scenario.yaml"), text=case.as_scenario(shrink=False))
         return scenario.variant("fault"), scenario.variant("fix")
     fault = case.simulation.forecast.variant
     fix = fixed_variant(fault, case.fix, case.site)

@@ -35,7 +35,7 @@ def diagnose(folder):
 
 
 def passing_variants(case, tmp_path):
-    plans = build_all(tmp_path / "site.scenario.yaml", text=case.as_scenario())
+    plans = build_all(tmp_path / "site.scenario.yaml", text=case.as_scenario(shrink=False))
     return [plan.variant for plan in plans if predict(plan).outcome.status is Status.PASSED]
 
 

@@ -174,7 +174,7 @@ def test_rules_that_no_peer_has_come_first_and_unmatched_rules_last():
     own = nft(unused, shared.format(7), "udp dport 1 drop", policy="drop")
     found = suspects({NFT: own}, {NFT: nft(shared.format(2), policy="drop")})
     assert [suspect.line for suspect in found] == [6, 5, 3, 4]
-    assert found[1].text.endswith("chain c of the nftables table inet t (7 packets)")
+    assert found[1].text.endswith("chain c of the nftables table inet t")
 
 
 def test_jump_that_no_peer_has_is_suspect_if_peers_have_the_chain():

@@ -317,7 +317,7 @@ def test_rule_for_one_subnet_precedes_the_default_route_of_its_table():
     assert rule.repairs is None
 
 
-@pytest.mark.parametrize(("own", "usual"), [("8", "7"), ("7", "17"), ("", "7"), ("8", "")])
+@pytest.mark.parametrize(("own", "usual"), [("8", "7"), ("17", "7"), ("", "7"), ("8", "")])
 def test_every_edit_of_corosync_conf_adopts_the_version_of_the_peers(own, usual):
     def conf(version, token):
         return {COROSYNC: corosync(f"token: {token}\n" + f"config_version: {version}\n" * bool(version))}
@@ -327,6 +327,15 @@ def test_every_edit_of_corosync_conf_adopts_the_version_of_the_peers(own, usual)
     for suspect in host.suspects:
         lines = host.state.edited(suspect.reset.edits).files[COROSYNC].split("\n")
         assert [line.split()[1] for line in lines if "config_version" in line] == usual.split()
+
+
+def test_outdated_corosync_conf_is_a_single_suspect():
+    usual = {COROSYNC: corosync("token: 3000\nconfig_version: 17\nnetmtu: 1400\n")}
+    host = compare({COROSYNC: corosync("token: 9000\nconfig_version: 7\n")}, usual, usual)[0]
+    (suspect,) = host.suspects
+    assert suspect.quote == "config_version: 7"
+    updated = host.state.edited(suspect.reset.edits).files[COROSYNC]
+    assert set(usual[COROSYNC].splitlines()) <= set(updated.splitlines())
 
 
 def test_moved_node_gets_one_fix_for_its_address_and_its_file():

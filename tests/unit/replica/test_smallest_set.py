@@ -2,7 +2,7 @@
 
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.replica.search import smallest_set
+from multicast_harness._internal.replica.search import needed_items, smallest_set
 
 ITEMS = list(range(64))
 
@@ -44,3 +44,15 @@ def test_harmful_item_does_not_hide_causes_in_two_other_groups():
 def test_search_returns_none_when_no_set_heals():
     assert smallest_set(ITEMS, lambda _: False, group_of) is None
     assert smallest_set([], lambda _: False, group_of) is None
+
+
+def test_shrinking_finds_the_needed_items_or_none():
+    for needed in ([], [3, 41]):
+        assert needed_items(range(50), set(needed).issubset, 100, lambda _: None) == needed
+
+
+def test_shrinking_returns_a_sufficient_set_after_its_last_trial():
+    progress = []
+    kept = needed_items(range(50), {3, 20}.issubset, 5, progress.append)
+    assert len(progress) == 5
+    assert {3, 20} < set(kept) < set(range(50))

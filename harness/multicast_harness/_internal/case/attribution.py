@@ -10,6 +10,7 @@ from ..analysis.explanation.network_state import NetworkState
 from ..analysis.explanation.port_faults import access_port
 from ..analysis.observations.history import History
 from ..analysis.verdicts.phrases import listed
+from ..assumptions import Assumption, AssumptionCode, AssumptionKind
 from ..diagnosis.cause_types import FaultSite
 from ..diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED
 from ..plan.topology.separation import find_separating_faults
@@ -177,6 +178,33 @@ def _separated_hosts(plan: Plan) -> list[FaultSite]:
         if is_divided and len(set(vlans.values()) - {None}) > 1:
             return [FaultSite(host=node, vlan=str(vlan)) for node, vlan in vlans.items() if vlan]
     return []
+
+
+def describe_uncited(sites: Sequence[FaultSite], plan: Plan, explanation: str) -> str:
+    """Return a sentence for each fault at the given ports that the model's explanation does not cite."""
+    ports = {(site.switch, site.port) for site in sites}
+    faults = (fault for fault in plan.disconnections if (fault.chassis, fault.port) in ports)
+    texts = (fault.text for fault in faults if fault.line not in explanation)
+    return "".join(f". In addition, {text}" for text in dict.fromkeys(texts))
+
+
+def depends_on_guesses(key: str, sites: Sequence[FaultSite], plan: Plan, *, is_at_node: bool) -> bool:
+    """Return whether a predicted fault at the given sites could result from a wrong guess.
+
+    A VLAN fault stops every transport, and a node's own bridge drops the frames before any switch does. Nodes
+    in different VLANs are separated whichever of these VLANs is the right one.
+    """
+    harmless = [AssumptionCode.CLUSTER_VLAN] if key == "vlan-mismatch" else []
+    if is_at_node or key == "vlan-mismatch":
+        harmless += (AssumptionCode.TRANSPORT, AssumptionCode.SNOOPING_STATE, AssumptionCode.QUERIER)
+        if all(not site.switch or is_host_bridge(site.switch, plan) for site in sites):
+            harmless.append(AssumptionCode.GENERIC_SWITCH)
+    return any(guess.code not in harmless for guess in filter(_is_path_guess, plan.assumptions))
+
+
+def _is_path_guess(entry: Assumption) -> bool:
+    """Return whether an assumption is a guess about the network between the cluster's nodes."""
+    return entry.kind is AssumptionKind.GUESS and entry.code is not AssumptionCode.QUORUM_DEVICE_PLACEMENT
 
 
 def node_port_title(key: str, sites: Sequence[FaultSite], plan: Plan) -> str:

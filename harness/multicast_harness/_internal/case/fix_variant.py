@@ -15,14 +15,11 @@ from ..scenario.loader import LoadedVariant
 from ..scenario.source import Data, parse, to_data
 from ..search.fix.model import CandidateChange
 from ..search.fix.search import apply_changes
-from ..testing.scenario_data import scenario_sections, variant_changes
+from ..testing.scenario_data import scenario_sections, variant_changes, without_citations
 from ..testing.trial import GENERATED, Edit, edited
 from .change import with_applied_change
 from .forecast import import_site, load_draft, without_guessed_snooping
 from .proposals import ChosenFix, Proposal
-
-_SOURCE_KEYS = frozenset({"line", "lines"})
-"""The keys that cite the input. They differ in every patched file, and have no effect."""
 
 
 def fixed_variant(
@@ -73,15 +70,7 @@ def file_edits(fix: ChosenFix, site: Site, *, replays: bool = False) -> list[Edi
 def _imported(site: Site, *, replays: bool) -> dict[str, Data]:
     """Return the network and the traffic of a site, without references to its files."""
     sections = scenario_sections(load_draft(without_guessed_snooping(import_site(site)), replays=replays))
-    return {key: _without_sources(sections[key]) for key in ("network", "traffic") if key in sections}
-
-
-def _without_sources(data: Data) -> Data:
-    if isinstance(data, dict):
-        return {key: _without_sources(value) for key, value in data.items() if key not in _SOURCE_KEYS}
-    if isinstance(data, list):
-        return [_without_sources(item) for item in data]
-    return data
+    return {key: without_citations(sections[key]) for key in ("network", "traffic") if key in sections}
 
 
 def _differences(old: dict[str, Data], new: dict[str, Data], place: tuple[str, ...] = ()) -> Iterator[Edit]:

@@ -11,11 +11,13 @@ from ..analysis.observations.history import History
 from ..analysis.verdicts.availability import Availability, clipped
 from ..analysis.verdicts.model import Status, Verdict
 from ..assumptions import Assumption, AssumptionCode
+from ..diagnosis.topics.hosts.link_directions import Delivery
 from ..diagnosis.traffic import Traffic
 from ..health.comparison import Aspect, HealthPattern, Property
 from ..health.losses import Losses
 from ..health.measurement import RunHealth, links_by_node, measure_health, run_differences
 from ..health.symptom import Symptom, View
+from ..ingest.draft.guesses import ASSUMED_SNOOPING, SNOOPING_SWITCH
 from ..ingest.draft.model import DraftNode
 from ..ingest.draft.text import scenario_text
 from ..ingest.load import Site
@@ -98,6 +100,11 @@ class Forecast:
                     differences.append(Property(Aspect.MULTICAST, pair))
         return differences
 
+    def only_adds_direction(self, observed: Symptom) -> bool:
+        """Return whether the only difference is that a loss in one direction also affects the other."""
+        aspects = {key.aspect for key in self.differences(observed)}
+        return aspects == {Aspect.DIRECTION} and Delivery.ALL not in self.health.symptom.directions.values()
+
 
 def import_site(site: Site) -> ValidDraft:
     """Import a site without its observed faults, which the diagnosis reports itself. Raises HarnessError."""
@@ -149,9 +156,19 @@ def without_guessed_snooping(valid: ValidDraft) -> ValidDraft:
 
     The defaults of a switch that the importer invented are not evidence about the real network.
     """
+    return _with_guessed_settings(valid, {"snooping": False})
+
+
+def with_guessed_snooping(valid: ValidDraft) -> ValidDraft:
+    """Return a draft whose guessed switches snoop without a querier, and that states this assumption."""
+    draft = replace(valid.draft, assumptions=(*valid.draft.assumptions, ASSUMED_SNOOPING))
+    return _with_guessed_settings(replace(valid, draft=draft), SNOOPING_SWITCH)
+
+
+def _with_guessed_settings(valid: ValidDraft, guessed: Mapping[str, str | bool]) -> ValidDraft:
     switches = []
     for switch in valid.draft.switches:
-        settings = switch.settings if switch.is_read else {**switch.settings, "snooping": False}
+        settings = switch.settings if switch.is_read else {**switch.settings, **guessed}
         switches.append(replace(switch, settings=settings))
     return replace(valid, draft=replace(valid.draft, switches=tuple(switches)))
 

@@ -27,7 +27,7 @@ def with_omitted_causes(simulation: Simulation, reading: Reading) -> Simulation:
         status=ReproductionStatus.PARTLY_REPRODUCED,
         text=f"The model also fails, but this prediction omits a probable cause: {titles}.",
     )
-    return replace(simulation, reproduction=reproduction, is_only_late=False)
+    return replace(simulation, reproduction=reproduction, is_only_late=False, is_only_symmetric=False)
 
 
 def unfixed_faults(simulation: Simulation, reading: Reading, fix: ChosenFix) -> list[str]:

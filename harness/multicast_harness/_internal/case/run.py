@@ -16,7 +16,7 @@ from ..errors import ExitCode, HarnessError, ScenarioError
 from ..health.observation import observe
 from ..health.symptom import Symptom
 from ..ingest.load import Site
-from ..ingest.valid_draft import ValidDraft, specified_fencing
+from ..ingest.valid_draft import ValidDraft
 from ..reporting.diagram.model import GUESSED_PROFILE
 from ..scenario.cluster_config.corosync_rejections import RejectedConfigError
 from ..secrets import redact
@@ -31,7 +31,6 @@ from .proposals import ChosenFix, Proposal
 from .reading import Reading, apply_rules, is_only_configuration, require_health
 from .recommendation import causes_to_fix, diagnosed_proposals
 from .recorded_nodes import absent_nodes
-from .regression import NoScenarioError, regression_text
 from .report import build_report
 from .simulation import MODEL, ONLY_FIREWALLS, Simulation, not_attempted, simulate
 
@@ -94,47 +93,17 @@ class Case:
 
         return case_page(self.report)
 
-    def as_scenario(self) -> str:
+    def as_scenario(self, *, shrink: bool = True, on_progress: OnProgress = lambda _: None) -> str:
         """Return the text of a scenario with the variants ``fault`` and ``fix``.
 
-        Raises HarnessError unless the model or a replica reproduces the fault, and is healthy with the fix.
-        The scenario of a replica is run in a lab before it is returned. The scenario of a past incident has
-        a variant ``fix`` only if the fix of the case survives the replay.
+        Raises HarnessError unless the model or a replica reproduces the reported cause, and is healthy with
+        the fix. The scenario of a replica is run in a lab before it is returned. The scenario of a past
+        incident has a variant ``fix`` only if the fix of the case survives the replay. With ``shrink``,
+        further runs remove the settings that the fault and the fix do not need.
         """
-        replay, fix = self.replay, self.fix
-        if replay is not None and replay.fault is not None:
-            from .incident.scenario import incident_scenario_text  # noqa: PLC0415  loads the lab code
+        from .scenario_writer import ScenarioWriter  # noqa: PLC0415  loads the lab code
 
-            return incident_scenario_text(replay.fault, replay.remedy_of(fix), fix, self.site)
-        writers = [self._model_scenario]
-        if fix is not None and self.replication is not None:
-            # A replica has run only its own repairs, whereas the model can run every fix that edits files.
-            tested = self.replication.fix(self.reading)
-            if len(fix.parts) == 1 and fix.includes(tested):
-                writers.insert(0, self._replica_scenario)
-            elif tested or self.replication.report.hypotheses:
-                writers.append(self._replica_scenario)
-        errors = []
-        for write in writers:
-            try:
-                return write()
-            except NoScenarioError as error:
-                errors.append(error)
-        raise errors[0]
-
-    def _model_scenario(self) -> str:
-        is_modelled = self.simulation.shows_symptom or self.simulation.filtered is not None
-        if self.replay is not None and not is_modelled:
-            raise NoScenarioError(f"the incident was not reproduced. {self.replay.report.text}")
-        return regression_text(self.simulation, self.reading, self.fix, self.site)
-
-    def _replica_scenario(self) -> str:
-        from .replica.scenario import replica_scenario_text  # noqa: PLC0415  loads the lab code
-
-        assert self.fix is not None and self.replication is not None
-        if (investigation := self.replication.investigation) is None:
-            raise NoScenarioError(self.replication.report.text)
-        return replica_scenario_text(investigation, self.report, self.fix, specified_fencing(self.site))
+        return ScenarioWriter(self, shrinks=shrink, on_progress=on_progress).write()
 
 
 class CaseInterrupt(KeyboardInterrupt):
@@ -256,7 +225,13 @@ class _LabStages:
             from .replica.replication import replicate  # noqa: PLC0415  loads the lab code
 
             replication = replicate(
-                site, reading, self.observed, self.on_progress, within_s=lab_within_s, before_lab=before_lab
+                site,
+                reading,
+                self.observed,
+                self.on_progress,
+                within_s=lab_within_s,
+                before_lab=before_lab,
+                injects_faults=self.simulation.snooped is None,
             )
         if replication is not None:
             reading = replication.with_causes(reading)

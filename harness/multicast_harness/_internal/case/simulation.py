@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from ..analysis.verdicts.phrases import listed
-from ..assumptions import Assumption, AssumptionCode, AssumptionKind
-from ..diagnosis.cause_types import Cause, FaultSite, Level
+from ..assumptions import Assumption, AssumptionCode
+from ..diagnosis.cause_types import Cause, Level
 from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.ranking import DAEMON_EXITS
 from ..diagnosis.risks import EXPIRY_CAUSES
@@ -20,6 +20,7 @@ from ..errors import HarnessError, ScenarioError
 from ..facts.snooping import Snooping
 from ..health.comparison import ONSET, Aspect, describe_differences
 from ..health.symptom import Symptom
+from ..ingest.draft.guesses import ASSUMED_SNOOPING
 from ..ingest.draft.measured_profiles import SelectedDefault
 from ..ingest.valid_draft import ValidDraft
 from ..plan.build import build
@@ -29,8 +30,9 @@ from ..testing.trial import TimedBatch, TimeLimitError
 from .attribution import (
     attributed_cause,
     blocked_node,
+    depends_on_guesses,
+    describe_uncited,
     explained_causes,
-    is_host_bridge,
     is_on_other_switch,
     node_port_title,
 )
@@ -45,12 +47,14 @@ from .forecast import (
     forecast,
     load_draft,
     until,
+    with_guessed_snooping,
     with_probe,
 )
 from .loss_trace import LossTrace, select_default, trace_losses, with_directions
 from .presentation.content import Reproduction, ReproductionStatus
 from .reading import Reading
 from .repair import Repair, find_repair
+from .reported_cause import reports_missing_querier
 
 MODEL = "model"
 """The location label for assumptions about the simulation itself."""
@@ -81,14 +85,18 @@ class Simulation:
     is_stall: bool = False
     is_only_late: bool = False
     """Whether the prediction differs from the evidence only in that its loss begins later."""
+    is_only_symmetric: bool = False
+    """Whether the diagnosed cause loses both directions in the model, but the evidence shows only one."""
     filtered: FilteredNetwork | None = None
+    snooped: Forecast | None = None
+    """The prediction in which the unknown switch snoops without a querier, if it shows the symptom."""
     replayed: Forecast | None = None
     """The prediction with the interfaces that were observed to be down, if it shows the symptom."""
 
     @property
     def shows_symptom(self) -> bool:
-        """Whether the configuration causes the observed symptom in the model, possibly at another time."""
-        return self.reproduction.status is Status.REPRODUCED or self.is_only_late
+        """Whether the configuration causes the observed symptom in the model, possibly with other details."""
+        return self.reproduction.status is Status.REPRODUCED or self.is_only_late or self.is_only_symmetric
 
     def explains(self, reading: Reading) -> bool:
         """Return whether the model reproduces the symptom, and its fix removes every probable cause.
@@ -234,6 +242,8 @@ def _simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Tim
         result = _with_selection(result, selection[1])
     if trace is not None and predicted.failure is None and _may_be_filtered(valid, reading, observed):
         with suppress(TimeLimitError):
+            if snooped := _with_snooping_switch(result, valid, reading, observed, batch):
+                return snooped
             filtered = try_filtered_network(load_draft(valid), observed, batch, traffic)
             return result if filtered is None else _with_filtered_network(result, filtered, reading)
     return _explain(result, predicted, reading, observed, batch)
@@ -285,6 +295,30 @@ def _may_be_filtered(valid: ValidDraft, reading: Reading, observed: Symptom) -> 
     return is_plausible and _is_open_multicast_fault(reading, observed)
 
 
+def _with_snooping_switch(
+    result: Simulation, valid: ValidDraft, reading: Reading, observed: Symptom, batch: TimedBatch
+) -> Simulation | None:
+    """Reproduce a diagnosed lack of queries on the unknown switch. Return None unless the symptom matches."""
+    if not reports_missing_querier(reading) or all(switch.is_read for switch in valid.draft.switches):
+        return None
+    variant = _load(with_guessed_snooping(valid), observed)
+    plan = build(variant)
+    trace = trace_losses(variant, plan, batch, reading.assessment.traffic)
+    if trace is None or not trace.explains(observed):
+        return None
+    snooped = _predict(variant, plan, trace, reading, observed, batch)
+    if snooped.failure is None or snooped.differences(observed):
+        return None
+    reproduction = replace(
+        result.reproduction,
+        status=Status.PARTLY_REPRODUCED,
+        text="The model shows the symptom if the unknown switch snoops without a querier.",
+        predicted=snooped.describe(),
+    )
+    assumptions = (ASSUMED_SNOOPING, *result.assumptions)
+    return replace(result, reproduction=reproduction, snooped=snooped, assumptions=assumptions)
+
+
 def _with_filtered_network(result: Simulation, filtered: FilteredNetwork, reading: Reading) -> Simulation:
     """Report a match that needs an injected fault. It suggests a cause, but cannot confirm it."""
     reproduction = replace(
@@ -324,7 +358,8 @@ def _explain(
         text := _partial_match(result, predicted, reading, observed)
     ):
         partial = replace(result.reproduction, status=Status.PARTLY_REPRODUCED, text=text)
-        result = replace(result, reproduction=partial)
+        is_symmetric = predicted.only_adds_direction(observed)
+        result = replace(result, reproduction=partial, is_only_symmetric=is_symmetric)
     is_observed = observed.is_faulty or observed.is_stalled or bool(reading.faults)
     findings = tuple(_findings(result, predicted, reading, observed, is_observed=is_observed))
     if not (findings or is_observed):
@@ -335,8 +370,10 @@ def _explain(
     return replace(result, findings=findings)
 
 
-def _partial_match(result: Simulation, predicted: Forecast, reading: Reading, observed: Symptom) -> str:
-    """Describe a prediction that fails for the probable cause and differs only as timing can explain.
+def _partial_match(  # noqa: PLR0911  one return per difference
+    result: Simulation, predicted: Forecast, reading: Reading, observed: Symptom
+) -> str:
+    """Describe a prediction that fails for the probable cause and differs only in timing or direction.
 
     Return an empty string for any other prediction.
     """
@@ -354,6 +391,8 @@ def _partial_match(result: Simulation, predicted: Forecast, reading: Reading, ob
             f"{lead}. The memberships and links match, but quorum differs: the vote of the quorum device can "
             "depend on the order of events, and the model has the fault from the start."
         )
+    if predicted.only_adds_direction(observed):
+        return f"{lead}. The memberships and links match, but the real packets still arrive in one direction."
     if result.is_only_late:
         return (
             f"{lead}. It loses the same multicast, but later than the real cluster did. Either the settings "
@@ -367,11 +406,6 @@ def _partial_match(result: Simulation, predicted: Forecast, reading: Reading, ob
                 "real one was still breaking up."
             )
     return ""
-
-
-def _is_path_guess(entry: Assumption) -> bool:
-    """Return whether an assumption is a guess about the network between the cluster's nodes."""
-    return entry.kind is AssumptionKind.GUESS and entry.code is not AssumptionCode.QUORUM_DEVICE_PLACEMENT
 
 
 def _predict(
@@ -544,40 +578,18 @@ def _findings(
             continue
         nodes = [blocked_node(site, predicted.plan) for site in sites]
         is_at_node = bool(nodes) and all(nodes)
-        is_guessed = _depends_on_guesses(key, sites, predicted.plan, is_at_node=is_at_node)
+        is_guessed = depends_on_guesses(key, sites, predicted.plan, is_at_node=is_at_node)
         if is_guessed and not is_observed:
             continue
         is_reliable = key != UNCLASSIFIED and not (is_new and (has_rival or is_guessed))
         yield ModelFinding(
             cause=key,
-            text=text if repair else text + _uncited(sites, predicted.plan, explanation),
+            text=text if repair else text + describe_uncited(sites, predicted.plan, explanation),
             is_confirmed=result.reproduction.status is Status.REPRODUCED and is_reliable,
             sites=sites,
             title=node_port_title(key, sites, predicted.plan),
             remedy=repair.fix.text if repair and is_new else "",
         )
-
-
-def _uncited(sites: Sequence[FaultSite], plan: Plan, explanation: str) -> str:
-    """Return a sentence for each fault at the given ports that the model's explanation does not cite."""
-    ports = {(site.switch, site.port) for site in sites}
-    faults = (fault for fault in plan.disconnections if (fault.chassis, fault.port) in ports)
-    texts = (fault.text for fault in faults if fault.line not in explanation)
-    return "".join(f". In addition, {text}" for text in dict.fromkeys(texts))
-
-
-def _depends_on_guesses(key: str, sites: Sequence[FaultSite], plan: Plan, *, is_at_node: bool) -> bool:
-    """Return whether a predicted fault at the given sites could result from a wrong guess.
-
-    A VLAN fault stops every transport, and a node's own bridge drops the frames before any switch does. Nodes
-    in different VLANs are separated whichever of these VLANs is the right one.
-    """
-    harmless = [AssumptionCode.CLUSTER_VLAN] if key == "vlan-mismatch" else []
-    if is_at_node or key == "vlan-mismatch":
-        harmless += (AssumptionCode.TRANSPORT, AssumptionCode.SNOOPING_STATE, AssumptionCode.QUERIER)
-        if all(not site.switch or is_host_bridge(site.switch, plan) for site in sites):
-            harmless.append(AssumptionCode.GENERIC_SWITCH)
-    return any(guess.code not in harmless for guess in filter(_is_path_guess, plan.assumptions))
 
 
 def _relocated(assumptions: Iterable[Assumption], plan: Plan) -> Iterator[Assumption]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Iterator, Sequence
+from copy import copy
 from dataclasses import dataclass
 
 from ..plan.workloads.knet import joining_s
@@ -30,6 +31,7 @@ _NEIGHBOUR_EXPIRY_S = 55
 _GIVE_UP_S = 150
 """The time that the token needs for 2,500 rotations (fail_recv_const) under the light load."""
 _HEAD_START_S = 3
+_MAX_INLINE_LENGTH = 70
 _LOAD = {"messages": "0.5/s", "size": 8000}
 """A burst of full packets every two seconds. Few bursts are much faster to simulate than a steady stream."""
 _HEAVY_LOAD = {"messages": "1/s", "size": 64000}
@@ -100,6 +102,12 @@ class ClusterScenario:
         rolling_restart_s = len(application.daemon_hosts) * self._restart_s
         self.restarted_s = self.recovered_s + rolling_restart_s + self.stable_s
         """The time by which the cluster must be healthy again, after each node has restarted corosync."""
+
+    def for_replica(self, replica: SiteReplica) -> ClusterScenario:
+        """Return the scenario with the same times for a reduced replica."""
+        scenario = copy(self)
+        scenario._replica = replica
+        return scenario
 
     def sections(self, fix: Sequence[HostChange] | None = None, *, restarts: bool = True) -> Section:
         """Return the scenario without expectations. It has the variant ``fix`` if a ``fix`` is given."""
@@ -259,4 +267,8 @@ def _detection_s(replica: SiteReplica) -> int:
 
 
 def _at(at_s: float, steps: Iterable[Section]) -> Iterator[Section]:
-    return (OneLine(at=duration(at_s), **step) for step in steps)
+    """Yield some steps with a time. A step whose commands would wrap has one command per line."""
+    for step in steps:
+        commands = step.get("linux", {}).get("commands", ())
+        style = dict if len(str(commands)) > _MAX_INLINE_LENGTH else OneLine
+        yield style(at=duration(at_s), **step)

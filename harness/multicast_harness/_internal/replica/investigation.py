@@ -44,6 +44,8 @@ class Question:
     hinted: Sequence[str] = ()
     within_s: float | None = None
     assumes_worst_cases: bool = False
+    injects_faults: bool = True
+    """False if the diagnosed cause has been reproduced elsewhere, so that no hypothesis is needed."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -195,7 +197,7 @@ class _Investigator:
             self._try_snooping(result)
         if not result.findings.is_faulty and self._question.observed is not None:
             self._try_load(result)
-        if not result.findings.daemon_fails:
+        if not result.findings.daemon_fails and self._question.injects_faults:
             self._try_hypotheses(result)
 
     def _restore_with_usable_switches(self) -> Investigation:

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterator, Sequence
+from contextlib import suppress
 from typing import TypeVar
+
+from .budget import OutOfTimeError
 
 _Item = TypeVar("_Item")
 _FIRST_PREFIX, _GROWTH = 2, 4
@@ -24,6 +27,37 @@ def smallest_set(
         if heals(start):
             return without_redundant(_bisect(start, heals), heals)
     return None
+
+
+def needed_items(
+    items: Sequence[_Item],
+    is_sufficient: Callable[[Sequence[_Item]], bool],
+    max_trials: int,
+    on_progress: Callable[[str], None],
+) -> list[_Item]:
+    """Shrink a sufficient set of items, possibly to nothing.
+
+    After ``max_trials``, or if ``is_sufficient`` raises OutOfTimeError, return the smallest set so far.
+    """
+    smallest = tuple(range(len(items)))
+    results = {smallest: True}
+
+    def test(indexes: Sequence[int]) -> bool:
+        nonlocal smallest
+        subset = tuple(indexes)
+        if subset not in results:
+            if len(results) > max_trials:
+                raise OutOfTimeError
+            on_progress(f"shrinking, trial {len(results)}: {len(smallest)} of {len(items)} settings left")
+            results[subset] = is_sufficient([items[index] for index in subset])
+        if results[subset] and len(subset) < len(smallest):
+            smallest = subset
+        return results[subset]
+
+    with suppress(OutOfTimeError):
+        if not test(()):
+            smallest_set(smallest, test)
+    return [items[index] for index in smallest]
 
 
 def without_redundant(items: Sequence[_Item], heals: Callable[[Sequence[_Item]], bool]) -> list[_Item]:

@@ -32,7 +32,7 @@ SOURCE = "replica"
 """The location label for assumptions about the replica itself."""
 FindApplication = Callable[[Sequence[HostState]], Application | None]
 _INHERITED = ("net.ipv4.ip_forward", "net.ipv4.conf.all.rp_filter", "net.ipv4.conf.default.rp_filter")
-_KERNEL_DEFAULTS = RestoreStep(command=command("sysctl", "-w", *(f"{key}=0" for key in _INHERITED)))
+KERNEL_DEFAULTS = RestoreStep(command=command("sysctl", "-w", *(f"{key}=0" for key in _INHERITED)))
 """Resets the settings that a new namespace inherits from this machine, and that distributions change."""
 DEFAULT_MEMBERSHIP_S = 260.0
 """The Group Membership Interval of RFC 2236, which Linux bridges use too."""
@@ -246,7 +246,7 @@ def _build(
         hosts.append(network.router)
 
     suspects = _testable_suspects(recorded, network, application)
-    states = {host.name: replace(host, steps=(_KERNEL_DEFAULTS, *host.steps)) for host in hosts}
+    states = {host.name: replace(host, steps=(KERNEL_DEFAULTS, *host.steps)) for host in hosts}
     return SiteReplica(
         hosts=states,
         application=application,

@@ -28,6 +28,7 @@ _RECOVERY_S = 50.0
 _UNSOLICITED_REPORTS_S = 1.2
 """The time after a join in which a host repeats its report without a query."""
 _BUSY_BURST = 10
+_EPHEMERAL_PORT = 49152
 _SPEED = 30.0
 """The factor by which a trial in real time shortens the timers of snooping switches."""
 _MAX_RESTORE_ROUNDS = 12
@@ -53,6 +54,24 @@ class Trials:
         is_installed = check is not None and find_tool(check.argv[0])
         self.keepalived = check if is_installed else None
         """The check for keepalived, or None if keepalived does not run."""
+
+    def for_replica(self, run: RunTrial, replica: SiteReplica) -> Trials:
+        """Return the trials of another replica, whose hosts send in the same order."""
+        trials = Trials(run, replica, is_virtual=self._is_virtual)
+        trials.first_sender = self.first_sender
+        trials.other_first_senders = self.other_first_senders
+        trials.is_one_way = self.is_one_way
+        return trials
+
+    def effect(self, changes: Sequence[HostChange]) -> tuple[frozenset[Path], int]:
+        """Return the paths that fail after some changes, and the number of commands that the lab rejects."""
+        paths = list(self.application.paths)
+        for path in self.application.paths:
+            # With equal ports, a probe to the sender itself would pass a stateful firewall as its own reply.
+            if path.sender == path.receiver:
+                paths += [replace(path, source_port=_EPHEMERAL_PORT)]
+        observation = self._probe_trial(changes, paths, self.hosts)
+        return self.lost(changes, paths), len(observation.restore_errors) + len(observation.stage_errors)
 
     def use_default_order(self) -> None:
         """Let all hosts start together in the later trials, and probe both directions at once."""

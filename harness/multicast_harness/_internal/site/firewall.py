@@ -324,6 +324,11 @@ def block_range(lines: Sequence[str], start: int) -> range:
     return range(start, len(lines))
 
 
+def without_counters(text: str) -> str:
+    """Return a line of a listing without its packet and byte counts, in a form that can still be loaded."""
+    return _COUNTER.sub(lambda found: "counter " if found[3] else "", text).rstrip()
+
+
 def disable_rule(text: str) -> str:
     """Return a line without effect. An iptables rule stays as an empty rule, to preserve the rule numbers."""
     match = _SAVED_LINE.match(text)

@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import yaml
 
 from ..scenario.loader import LoadedVariant
 from ..scenario.profiles import is_file
 from ..scenario.source import Data, to_data
 from ..scenario.source.reader import resolve
+
+Section = dict[str, Any]
+CITATIONS = frozenset({"line", "lines"})
+"""The keys that cite the input. They have no effect on a run."""
 
 
 class BlockList(list[Data]):
@@ -63,6 +69,17 @@ def scenario_sections(variant: LoadedVariant) -> dict[str, Data]:
             if isinstance(switch, dict) and is_file(profile := str(switch.get("profile"))):
                 switch["profile"] = str((variant.file.parent / profile).resolve())
     return {key: data[key] for key in ("seed", "network", "traffic", "assumptions") if key in data}
+
+
+def without_citations(data: Any) -> Any:
+    """Return a copy of a part of a scenario without the keys that cite the input, at any depth."""
+    if isinstance(data, dict):
+        return type(data)(
+            {key: without_citations(item) for key, item in data.items() if key not in CITATIONS}
+        )
+    if isinstance(data, list):
+        return type(data)(map(without_citations, data))
+    return data
 
 
 def variant_changes(old: dict[str, Data], new: dict[str, Data]) -> dict[str, Data]:

@@ -9,7 +9,7 @@ from multicast_harness._internal.rollouts.procedures.recorded_state import with_
 from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
 from multicast_harness._internal.rollouts.rehearsal.links import LinkTable, reconcile
 
-from support.sites.rehearsed_hosts import stanza
+from support.sites.rehearsed_hosts import parse_host, stanza
 
 COROSYNC = """\
 totem {
@@ -67,6 +67,14 @@ def tables(tmp_path):
         return [host_table(state.hosts["n1"], ()) for state in versions.states]
 
     return build
+
+
+@pytest.mark.parametrize(
+    ("address", "names"), [("10.0.0.9/24", ["vmbr9", "eno1"]), ("10.9.0.1/24", ["eno1"])]
+)
+def test_bridge_without_ports_is_built_if_it_can_divert_traffic(address, names):
+    text = stanza("vmbr9", "bridge-ports none", address=address) + stanza("eno1", address="10.0.0.1/24")
+    assert list(host_table(parse_host(text), ()).links) == names
 
 
 def test_recorded_state_is_applied_once_and_routes_leave_with_their_subnet(tables):

@@ -129,5 +129,5 @@ def test_predicted_stall_counts_as_reproduced(tmp_path, fault, settings, mtu, ke
     assert (case.report.causes[0].key, case.report.fix.is_verified) == (key, True)
     (step,) = case.report.fix.steps
     assert command in step.commands
-    (expectation,) = yaml.safe_load(case.as_scenario())["variants"]["fault"]["expect"]
+    (expectation,) = yaml.safe_load(case.as_scenario(shrink=False))["variants"]["fault"]["expect"]
     assert "at_least" in expectation["longest_pause"]

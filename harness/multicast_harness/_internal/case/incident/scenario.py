@@ -14,14 +14,13 @@ from multicast_harness._internal.search.audit.reproduction import lab_speed
 from multicast_harness._internal.testing.scenario_data import (
     BlockList,
     OneLine,
-    dump_scenario,
     variant_changes,
 )
 from multicast_harness._internal.testing.trial import TimedBatch, duration
 from ..fix_variant import file_edits
 from ..lab_errors import describe_error
 from ..proposals import ChosenFix
-from ..regression import FAULT, FIX, MARK, NoScenarioError
+from ..regression import FAULT, FIX, NoScenarioError, format_scenario
 from ..replica.scenario import passing_expectations
 from .remedies import RemedyTrial
 from .runs import MODEL, ReplayRun, ReplaySetup, predict_setup
@@ -29,9 +28,9 @@ from .runs import MODEL, ReplayRun, ReplaySetup, predict_setup
 _Section = dict[str, Any]
 
 
-def incident_scenario_text(
+def incident_scenario(
     fault: ReplayRun, remedy: RemedyTrial | None, chosen: ChosenFix | None, site: Site
-) -> str:
+) -> _Section:
     """Return a scenario whose expectations the runs have met. Raises NoScenarioError.
 
     ``remedy`` is the trial of the ``chosen`` fix, if that fix has survived the replay.
@@ -60,12 +59,10 @@ def incident_scenario_text(
     sections["scenario"] = f"Incident: {trigger.text}"
     sections["source"] = f"mcast diagnose; the trigger was {trigger.origin}, and its effect {how}"
     sections["variants"] = variants
-    if assumptions := sections.pop("assumptions", None):
-        sections["assumptions"] = assumptions
     for speed in dict.fromkeys((1 if is_for_lab else lab_speed(setup.network.audited), 1)):
-        text = f"{MARK}\n{dump_scenario(sections | {'speed': speed})}"
-        if not (problems := validate_text(text)):
-            return text
+        sections["speed"] = speed
+        if not (problems := validate_text(format_scenario(sections))):
+            return sections
     raise NoScenarioError(f"a lab cannot run this replay: {problems[0].message}")
 
 

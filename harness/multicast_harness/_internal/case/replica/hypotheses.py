@@ -103,6 +103,17 @@ def repeats_cause(investigation: Investigation, cause: Cause) -> bool:
     return is_everywhere and hypothesis.kind is HypothesisKind.MULTICAST_LOSS and cause.key == FILTERED_KEY
 
 
+def imitates_cause(investigation: Investigation, cause: Cause) -> bool:
+    """Return whether the best hypothesis injects a cause's kind of fault at the hosts of that cause."""
+    if cause.key == HYPOTHESIS_KEY:
+        return True
+    hypothesis, _ = investigation.injections.matches[0]
+    hosts = set(cause.devices).intersection(investigation.replica.hosts)
+    is_same_place = not hosts or not hosts.isdisjoint(hypothesis.hosts)
+    # An injected loss has the effect of an expired membership, but no querier would end it.
+    return is_same_place and hypothesis.kind in suspected_kinds([cause]) and cause.key not in EXPIRY_CAUSES
+
+
 def list_matches(investigation: Investigation) -> Iterator[ReplicaHypothesis]:
     """Yield the matching hypotheses, the most likely first."""
     for hypothesis, _ in investigation.injections.matches:

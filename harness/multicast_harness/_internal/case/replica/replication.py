@@ -185,6 +185,7 @@ def replicate(
     *,
     within_s: float | None,
     before_lab: Callable[[], None],
+    injects_faults: bool = True,
 ) -> Replication | None:
     """Build a replica and run the experiments. Any failure is described in the result.
 
@@ -205,6 +206,7 @@ def replicate(
         suspected=suspected_kinds(reading.faults),
         hinted=_hinted_hosts(reading),
         within_s=within_s,
+        injects_faults=injects_faults,
     )
     before_lab()
     try:

@@ -25,53 +25,77 @@ from multicast_harness._internal.replica.injection import Injections
 from multicast_harness._internal.replica.investigation import Investigation
 from multicast_harness._internal.replica.kernel_state.model import DeviceChange, HostChange
 from multicast_harness._internal.replica.linux_states import LinuxStates, Section
-from multicast_harness._internal.replica.site_replica import SOURCE, plan_of
+from multicast_harness._internal.replica.site_replica import SOURCE, SiteReplica, plan_of
 from multicast_harness._internal.site.changes import AddressRemoval, HostCommands, SwitchCommands
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.testing.scenario_data import (
     BlockList,
     OneLine,
-    dump_scenario,
     variant_changes,
 )
 from multicast_harness._internal.testing.trial import duration
 from ..presentation.content import CaseReport
 from ..proposals import ChosenFix, Proposal
-from ..regression import MARK, NoScenarioError, fixed_causes
+from ..regression import NoScenarioError, fixed_causes
 from .description import describe_replica, describe_run
 
-_BULK = "# The remainder is the recorded state of the hosts, and the differences from the real site."
-_BULK_KEYS = ("assumptions", "linux_states")
 _MARGIN_S = 5
 _MIN_PAUSE = "6s"
 """The shortest pause that a run can measure at the replica's message rate."""
 
 
-def replica_scenario_text(
-    investigation: Investigation, report: CaseReport, fix: ChosenFix, fencing: Mapping[str, object] | None
-) -> str:
-    """Return the scenario, after both of its variants have passed in a lab. Raises NoScenarioError.
+class ReplicaScenario:
+    """The scenario of a replica, whose variants have passed in a lab. The constructor raises NoScenarioError.
 
     The removal of an injected fault is the variant ``fix`` only if the chosen fix edits no file.
     """
-    injections = investigation.injections
-    recovers_from_injection = injections.removal is not None and injections.removal.recovers
-    if injections.matches and recovers_from_injection:
-        sections = _injected_fault(injections)
-        if not fix.change.obstacles and not _removes_injection(fix, injections):
-            del sections["variants"][FIX]
-    else:
-        sections = _restored_fault(investigation, report, fix)
-    if fencing and CLUSTER in sections["traffic"]:
-        sections["traffic"][CLUSTER]["fencing"] = dict(fencing)
-    assumptions = (*omitted_rules(fix), *investigation.assumptions)
-    sections["assumptions"] = [_without_empty(entry.as_data()) for entry in assumptions]
-    # The long sections come last, so that the reader sees the fault and the fix first.
-    bulk = {}
-    for key in _BULK_KEYS:
-        bulk[key] = sections.pop(key)
-    return "\n".join([MARK, dump_scenario(sections), _BULK, dump_scenario(_without_empty(bulk))])
+
+    def __init__(
+        self,
+        investigation: Investigation,
+        report: CaseReport,
+        fix: ChosenFix,
+        fencing: Mapping[str, object] | None,
+    ) -> None:
+        self._investigation, self._report, self._fix, self._fencing = investigation, report, fix, fencing
+        injections = investigation.injections
+        self._is_injected = bool(injections.matches and injections.removal and injections.removal.recovers)
+        self._added = [] if self._is_injected else _added_changes(investigation, report, fix)
+        self.changes = (*investigation.findings.changes, *self._added)
+        """The changes that the fix makes."""
+        whole = self._experiment(investigation.replica)
+        # The experiments have run neither a stream nor the added changes.
+        if CLUSTER not in whole["traffic"]:
+            _check(whole, investigation.backend, [FAULT, FIX])
+        elif self._added:
+            _check(whole, investigation.backend, [FIX])
+
+    def sections(self, replica: SiteReplica) -> Section:
+        """Return the scenario for the investigated replica, or for a reduction of it."""
+        sections = self._experiment(replica)
+        if self._fencing and CLUSTER in sections["traffic"]:
+            sections["traffic"][CLUSTER]["fencing"] = dict(self._fencing)
+        assumptions = (*omitted_rules(self._fix), *self._investigation.assumptions)
+        sections["assumptions"] = [_without_empty(entry.as_data()) for entry in assumptions]
+        return sections
+
+    def _experiment(self, replica: SiteReplica) -> Section:
+        fix, daemon, injections = self._fix, self._investigation.daemon, self._investigation.injections
+        if self._is_injected:
+            sections = _injected_fault(injections, replica)
+            if not fix.change.obstacles and not _removes_injection(fix, injections):
+                del sections["variants"][FIX]
+            return sections
+        about_fix = f"{fix.report.text}."
+        if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
+            whole_fix = replace(daemon.fix, changes=(*daemon.fix.changes, *self._added))
+            sections = _cluster(daemon.fault, whole_fix, about_fix, replica)
+        else:
+            sections = _stream(self._investigation, about_fix, self.changes, replica)
+        sections["scenario"] = f"Regression test: {fixed_causes(fix) or self._report.causes[0].title}"
+        sections["source"] = "mcast diagnose; the fault was found in a replica"
+        return sections
 
 
 def omitted_rules(fix: ChosenFix) -> Iterator[Assumption]:
@@ -93,38 +117,27 @@ def _removes_injection(fix: ChosenFix, injections: Injections) -> bool:
     )
 
 
-def _injected_fault(injections: Injections) -> Section:
+def _injected_fault(injections: Injections, replica: SiteReplica) -> Section:
     """Return the scenario that injects the most likely hypothesis, and then removes it."""
     assert injections.removal is not None
     hypothesis, run = injections.matches[0]
-    sections = _cluster(run, injections.removal, "The injected fault is removed.")
+    sections = _cluster(run, injections.removal, "The injected fault is removed.", replica)
     sections["scenario"] = f"Hypothesis: {hypothesis.text}"
     sections["source"] = "mcast diagnose; the fault was injected, and matches the evidence"
     return sections
 
 
-def _restored_fault(investigation: Investigation, report: CaseReport, fix: ChosenFix) -> Section:
-    """Return the scenario for a cause in the recorded state. Raises NoScenarioError."""
+def _added_changes(investigation: Investigation, report: CaseReport, fix: ChosenFix) -> list[HostChange]:
+    """Return the changes that a fix adds to the replica's verified repairs. Raises NoScenarioError."""
     is_reproduced = report.replica is not None and report.replica.status.is_match
     is_verified = is_reproduced and investigation.findings.is_verified
     others = [part for part in fix.parts if part.fix.tested_in != "replica"]
     if len(others) == len(fix.parts) or not is_verified:
         raise NoScenarioError("no fix for the diagnosed cause was verified in the replica")
-    daemon = investigation.daemon
-    about_fix = f"{fix.report.text}."
     added: list[HostChange] = []
     for part in others:
         added += _as_host_changes(part, investigation)
-    if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
-        whole_fix = replace(daemon.fix, changes=(*daemon.fix.changes, *added))
-        sections = _cluster(daemon.fault, whole_fix, about_fix)
-        if added:  # The experiments have not run these changes.
-            _check(sections, investigation.backend, [FIX])
-    else:
-        sections = _stream(investigation, about_fix, added)
-    sections["scenario"] = f"Regression test: {fixed_causes(fix) or report.causes[0].title}"
-    sections["source"] = "mcast diagnose; the fault was found in a replica"
-    return sections
+    return added
 
 
 def _as_host_changes(part: Proposal, investigation: Investigation) -> list[HostChange]:
@@ -147,9 +160,9 @@ def _without_empty(section: Mapping[str, object]) -> Section:
     return {key: value for key, value in section.items() if value}
 
 
-def _cluster(fault: FaultRun, fix: FixRun, about_fix: str) -> Section:
+def _cluster(fault: FaultRun, fix: FixRun, about_fix: str, replica: SiteReplica) -> Section:
     """Return the scenario of two runs, with the expectations that their records meet."""
-    scenario = fault.scenario
+    scenario = fault.scenario.for_replica(replica)
     is_restarted = scenario.onset.injection is None
     sections = scenario.sections(fix.changes, restarts=is_restarted)
     symptoms = passing_expectations(sections, FAULT, list(_symptoms(fault)), fault.records)
@@ -236,11 +249,12 @@ def passing_expectations(
     return passing
 
 
-def _stream(investigation: Investigation, about_fix: str, added: Sequence[HostChange]) -> Section:
-    """Return a scenario that sends a stream along a lost multicast path, after running it."""
-    replica, findings = investigation.replica, investigation.findings
+def _stream(
+    investigation: Investigation, about_fix: str, changes: Sequence[HostChange], replica: SiteReplica
+) -> Section:
+    """Return a scenario that sends a stream along a lost multicast path."""
     path = _path_to_check(investigation)
-    from_s = replica.expiry_s + _MARGIN_S
+    from_s = investigation.replica.expiry_s + _MARGIN_S
     delivery = {"deliver": "flow", "from": duration(from_s)}
     states = LinuxStates(replica)
     network = states.network()
@@ -252,10 +266,10 @@ def _stream(investigation: Investigation, about_fix: str, added: Sequence[HostCh
     fix = {
         "role": FIX,
         "about": about_fix,
-        "network": variant_changes(network, states.network((*findings.changes, *added), "fixed")),
+        "network": variant_changes(network, states.network(changes, "fixed")),
         "expect": [delivery | {"result": "all"}],
     }
-    sections: Section = {
+    return {
         "scenario": "A replica",
         "source": "mcast diagnose",
         "speed": 1,
@@ -265,8 +279,6 @@ def _stream(investigation: Investigation, about_fix: str, added: Sequence[HostCh
         "variants": {FAULT: fault, FIX: fix},
         "linux_states": states.blocks,
     }
-    _check(sections, investigation.backend, [FAULT, FIX])
-    return sections
 
 
 def _path_to_check(investigation: Investigation) -> TrafficPath:

@@ -6,6 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
+from multicast_harness._internal.diagnosis.topics.multicast.delivery_findings import (
+    find_cluster_loss_at_expiry,
+)
 from multicast_harness._internal.facts.hosts import Neighbour
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.cluster import Transport
@@ -59,6 +62,20 @@ def _may_be_size_limit(site: Site) -> bool:
     assert evidence is not None
     symptom = evidence.symptom
     return all(symptom.probes.values()) and (bool(symptom.starved) or symptom.loses_multicast)
+
+
+def with_snooping_stand_in(states: Sequence[SiteState], old: Site) -> tuple[SiteState, ...]:
+    """Return the states with a stand-in switch that snoops, if only that explains the outage in OLD."""
+    start = states[0]
+    if start.switches or start.setting.drops_multicast or not start.config.transport.needs_multicast:
+        return tuple(states)
+    evidence = read_evidence(old)
+    if evidence is None or evidence.symptom.healthy_now or not find_cluster_loss_at_expiry(evidence.facts):
+        return tuple(states)
+    setting = replace(start.setting, stand_in_snoops=True)
+    snooping = tuple(replace(state, setting=setting) for state in states)
+    is_explained = Assessment(start).membership.is_whole and not Assessment(snooping[0]).membership.is_whole
+    return snooping if is_explained else tuple(states)
 
 
 def with_lost_multicast(states: Sequence[SiteState], old: Site) -> tuple[SiteState, ...]:

@@ -9,6 +9,7 @@ from ipaddress import ip_address
 from typing import Any, Generic, TypeVar
 
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.ingest.draft.guesses import SNOOPING_SWITCH
 from multicast_harness._internal.ingest.draft.measured_profiles import (
     MeasuredSwitch,
     SelectedDefault,
@@ -115,6 +116,8 @@ class RolloutSetting:
     """Whether the needs include the effects of snooping. The change check omits them in its orders."""
     drops_multicast: bool = False
     """Whether the archives or the user report a loss of corosync's multicast that no file explains."""
+    stand_in_snoops: bool = False
+    """Whether the unknown switch snoops without a querier, because the logs show that memberships expire."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -286,6 +289,8 @@ class SiteState:
         """Return a scenario's ``switches`` with the measured and assumed behaviour, and the assumptions."""
         entries, assumptions = with_measured_entries(switches, self.setting.measured)
         entries = with_selected_default(entries, self.setting.selected_default)
+        if self.setting.stand_in_snoops and STAND_IN in entries:
+            entries = {**entries, STAND_IN: {**entries[STAND_IN], **SNOOPING_SWITCH}}
         return with_flooding(entries, self.switches, self.setting.flooded_vlans), assumptions
 
     def firewall(self, name: str) -> NodeFirewall | None:

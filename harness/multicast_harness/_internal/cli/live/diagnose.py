@@ -183,10 +183,18 @@ def _check_outputs(html: Path | None, scenario: Path | None, inputs: list[Path])
     check_output(scenario, SCENARIO, inputs=inputs, option="--scenario")
 
 
+def _scenario_text(case: Case) -> str:
+    progress = ProgressLine(sys.stderr, 1)
+    try:
+        return case.as_scenario(on_progress=progress.set_activity)
+    finally:
+        progress.clear()
+
+
 def _write_scenario(case: Case, path: Path, inputs: list[Path]) -> bool:
     """Write the regression scenario. Return False, after printing the reason, if the case has none."""
     try:
-        text = case.as_scenario()
+        text = _scenario_text(case)
     except NoScenarioError as error:
         common.report_unwritten(path, "scenario", error)
         return False

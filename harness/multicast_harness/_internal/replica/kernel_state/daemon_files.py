@@ -136,6 +136,14 @@ def lab_corosync_file(config: ClusterConfig) -> tuple[str, list[Assumption]]:
     return "\n".join(lines) + "\n", omissions
 
 
+def without_lab_settings(corosync: str) -> str:
+    """Return a restored corosync.conf without the sections that every lab appends to it."""
+    omitted = {
+        number for number, name, _ in classify_lines(corosync) if name.partition(".")[0] in LAB_SETTINGS
+    }
+    return "\n".join(line for number, line in enumerate(corosync.split("\n"), 1) if number not in omitted)
+
+
 def resolve_name(hosts: str, name: str) -> dict[int, str]:
     """Return the addresses that a hosts file lists for a name, by line number."""
     entries = parse_hosts(hosts.split("\n"))

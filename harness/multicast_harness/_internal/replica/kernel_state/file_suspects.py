@@ -241,14 +241,34 @@ def _section_name(header: str, block: str) -> str:
 def _compare_corosync(host: HostState, path: str, others: Mapping[str, str]) -> Iterator[_FileDifference]:
     """Like ``_compare_settings``, but also adopt the config_version of the peers.
 
-    Corosync exits when it joins nodes that have a higher version.
+    Corosync exits when it joins nodes that have a higher version. An outdated file is a single difference.
     """
     peer_versions = {}
     for peer, text in others.items():
         peer_versions[peer] = _config_version(_parse_settings(text, path))
+    version = _config_version(_parse_settings(host.documents[path], path))
+    peer = _outvoting_peer(version, peer_versions)
+    usual = peer_versions.get(peer, "")
+    if version.isdecimal() and usual.isdecimal() and int(version) < int(usual):
+        current_files = {name: text for name, text in others.items() if peer_versions[name] == usual}
+        yield _FileDifference(
+            text=f"the outdated version {version} of {path} ({peer} has version {usual})",
+            action=f"update {path} to version {usual}, as on {peer}",
+            lines=_updated_lines(host, current_files),
+        )
+        return
     for difference in _compare_settings(host, path, others):
-        versions = [peer_versions[peer] for peer in difference.peers]
+        versions = [peer_versions[name] for name in difference.peers]
         yield _with_version(difference, host.documents[path], versions)
+
+
+def _updated_lines(host: HostState, current_files: Mapping[str, str]) -> dict[int, str]:
+    """Return the edits that update a corosync.conf. The version comes first, so that a report quotes it."""
+    lines: dict[int, str] = {}
+    for difference in _compare_settings(host, COROSYNC, current_files):
+        lines.update(difference.lines)
+    version_line = _parse_settings(host.documents[COROSYNC], COROSYNC)[_VERSION].indexes[0] + 1
+    return {version_line: lines[version_line], **lines}
 
 
 def _with_version(

@@ -204,17 +204,12 @@ def _without_harmful_parts(rule: RuleLine, *, skips: bool) -> str:
 
 
 def _describe(rule: RuleLine) -> str:
-    """Return the noun phrase that names a rule or policy, with its packet count if it has matched any."""
+    """Return the noun phrase that names a rule or policy."""
     if rule.tool == "nft":
         place = f"chain {rule.chain} of the nftables table {rule.family} {rule.table}"
     else:
         place = f"chain {rule.chain} of the {rule.tool} table {rule.table}"
     if rule.is_rule:
         rule_text = rule.bare.removeprefix(f"-A {rule.chain} ")
-        text = f"the rule `{rule_text}` in {place}"
-    else:
-        text = f"the drop policy of {place}"
-    if rule.packets:
-        unit = "packet" if rule.packets == 1 else "packets"
-        text += f" ({rule.packets} {unit})"
-    return text
+        return f"the rule `{rule_text}` in {place}"
+    return f"the drop policy of {place}"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import zlib
 from collections.abc import Collection, Iterator
 from dataclasses import replace
+from itertools import product
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.live_commands import is_unmodelled
@@ -30,7 +31,7 @@ from .vswitch_table import VswitchPort, VswitchTable
 
 
 def host_table(host: Host, vlans: Collection[int]) -> LinkTable:
-    """Return the interfaces that lead from an address or a querier to a card.
+    """Return the interfaces that lead from an address or a querier to a card, or that divert their traffic.
 
     Linux bridges carry only the given VLANs.
     """
@@ -47,9 +48,12 @@ class _TableBuilder:
         """The cards of each Open vSwitch bond."""
 
     def build(self) -> LinkTable:
-        for paths in self._host.exits.values():
+        # The order of the addresses is kept, because the first of two equal routes wins.
+        for name, paths in self._host.exits.items():
             for path in paths:
                 self._add_path(path)
+            if not paths and self._diverts_traffic(name):
+                self._add(name)
         self._add_internal_ports()
         self._add_upper_vlans()
         for name in self._links.keys() & self._interfaces.keys():
@@ -72,6 +76,17 @@ class _TableBuilder:
             neighbours=tuple(neighbours),
             vswitch=self._vswitch(),
         )
+
+    def _diverts_traffic(self, name: str) -> bool:
+        """Return whether a subnet of a Linux bridge overlaps a subnet or a route of another interface."""
+        bridge = self._device.bridges.get(name)
+        if bridge is None or bridge.kind == OVS:
+            return False
+        subnets = [own.value.network for own in self._host.addresses if own.interface == name]
+        others = [own.value.network for own in self._host.addresses if own.interface != name]
+        routes = [route for route in self._host.routes if route.interface != name]
+        others += [route.destination for route in routes if route.destination.prefixlen]
+        return any(subnet.overlaps(other) for subnet, other in product(subnets, others))
 
     def _add_internal_ports(self) -> None:
         """Add all internal ports of Open vSwitch, because the daemon decides which ones reach an uplink."""

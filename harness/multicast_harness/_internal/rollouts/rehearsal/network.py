@@ -24,7 +24,12 @@ from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Card
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.replica.site_replica import SOURCE
-from multicast_harness._internal.testing.scenario_data import OneLine, variant_changes
+from multicast_harness._internal.testing.scenario_data import (
+    CITATIONS,
+    OneLine,
+    variant_changes,
+    without_citations,
+)
 from multicast_harness._internal.text import abbreviate
 
 LinkName = str | tuple[str, ...]
@@ -32,7 +37,6 @@ _PLACEHOLDERS = IPv4Network("198.19.0.0/16")
 """The addresses that the scenario gives to the cards. The hosts' commands assign the real addresses."""
 _MAX_PREFIX_LENGTH = 24
 _MAX_NAMED = 3
-_CITATIONS = frozenset({"lines", "line"})
 
 
 def uses_multicast(state: SiteState) -> bool:
@@ -161,24 +165,15 @@ def _key(state: SiteState) -> tuple[int, ...]:
 
 def _with_old_citations(old: Any, new: Any) -> Any:
     """Return the new settings, but with the old line numbers for the parts that are otherwise unchanged."""
-    if _without_citations(old) == _without_citations(new):
+    if without_citations(old) == without_citations(new):
         return old
     if not (isinstance(old, dict) and isinstance(new, dict)):
         return new
     merged = dict(new)
     for key in new:
-        if key in old and key not in _CITATIONS:
+        if key in old and key not in CITATIONS:
             merged[key] = _with_old_citations(old[key], new[key])
     return merged
-
-
-def _without_citations(value: Any) -> Any:
-    """Return a part of a scenario without the keys that cite configuration lines, at any depth."""
-    if isinstance(value, dict):
-        return {key: _without_citations(item) for key, item in value.items() if key not in _CITATIONS}
-    if isinstance(value, list):
-        return [_without_citations(item) for item in value]
-    return value
 
 
 def _cluster_subnet(state: SiteState) -> IPv4Network:

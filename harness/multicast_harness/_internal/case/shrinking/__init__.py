@@ -1,0 +1,1 @@
+"""Reduce a regression scenario to the settings that its fault and its fix need."""

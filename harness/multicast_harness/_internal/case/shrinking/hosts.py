@@ -1,0 +1,146 @@
+"""Shrink the scenario of a replica, by reducing its hosts and leaving the rest to the lab's defaults."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from copy import deepcopy
+from dataclasses import replace
+
+from multicast_harness._internal.replica.cluster_scenario import CLUSTER
+from multicast_harness._internal.replica.investigation import Investigation
+from multicast_harness._internal.replica.kernel_state.daemon_files import (
+    AUTHKEY,
+    COROSYNC,
+    HOSTS,
+    link_names,
+    resolve_name,
+    without_lab_settings,
+)
+from multicast_harness._internal.replica.kernel_state.model import HostChange
+from multicast_harness._internal.replica.reduction import plain_steps, reduce_replica
+from multicast_harness._internal.replica.site_replica import SiteReplica, plan_of
+from multicast_harness._internal.testing.scenario_data import Section
+from multicast_harness._internal.testing.trial import OnProgress
+from ..forecast import cluster_of
+from ..regression import FAULT, FIX
+from .check import observe_behaviour, with_lost_assumptions
+from .cluster_keys import cluster_keys
+from .layout import linux_steps, without_repetitions
+
+
+def shrink_hosts(
+    write: Callable[[SiteReplica], Section],
+    investigation: Investigation,
+    fix: Sequence[HostChange],
+    on_progress: OnProgress,
+) -> Section:
+    """Return the first shortened scenario that passes in a lab, or else that of the whole site.
+
+    ``write`` returns the scenario for a replica.
+    """
+    whole = write(investigation.replica)
+    if FIX in whole["variants"]:
+        reduced = reduce_replica(investigation, fix, on_progress)
+        tried = [whole]
+        for candidate in _candidates(write, reduced, investigation):
+            if candidate not in tried:
+                tried.append(candidate)
+                on_progress("running the shortened scenario and its control")
+                short = without_repetitions(candidate)
+                if observe_behaviour(short, investigation.backend):
+                    return with_lost_assumptions(short, without_repetitions(whole))
+    return without_repetitions(whole)
+
+
+def _candidates(
+    write: Callable[[SiteReplica], Section], reduced: SiteReplica, investigation: Investigation
+) -> Iterator[Section]:
+    """Yield three forms of the scenario, because the daemon can need more state than the probes do."""
+    yield _with_lab_defaults(write(reduced), reduced)
+    faulty = {culprit.host for culprit in investigation.findings.culprits}
+    recorded = {name: host for name, host in investigation.replica.hosts.items() if name in faulty}
+    with_faulty_hosts = replace(reduced, hosts=reduced.hosts | recorded)
+    yield _with_lab_defaults(write(with_faulty_hosts), with_faulty_hosts)
+    yield write(with_faulty_hosts)
+
+
+def _with_lab_defaults(reduced: Section, replica: SiteReplica) -> Section:
+    """Return a copy in which the lab supplies the addresses and the files that are not part of the fault."""
+    sections = deepcopy(reduced)
+    _reduce_files(sections)
+    nodes, states = sections["network"]["nodes"], sections["linux_states"]
+    for name, node in nodes.items():
+        linux = node["linux"]
+        linux["state"] = [state for state in linux["state"] if any(states[state].values())]
+        plain = {"commands": [str(step.command) for step in plain_steps(replica, name)]}
+        if linux["state"] and states[linux["state"][0]] == plain:
+            del linux["managed"], linux["state"][0]
+        if not linux["state"]:
+            del linux["state"]
+        if not linux:
+            del node["linux"]
+    _remove_unused_adapters(sections)
+    return sections
+
+
+def _reduce_files(sections: Section) -> None:
+    """Omit the files that are equal on all nodes, or else state them once."""
+    states = sections["linux_states"]
+    file_sets = [state["files"] for state in states.values() if "files" in state]
+    plan = plan_of(sections, FAULT)
+    cluster = cluster_of(plan)
+    if cluster is None:
+        for files in file_sets:
+            files.clear()  # A stream reads no files.
+        return
+    if not cluster.configurations or not all(COROSYNC in files for files in file_sets):
+        return
+    for files in file_sets:
+        files[COROSYNC] = without_lab_settings(files[COROSYNC])
+        hosts = files.pop(HOSTS, "")
+        if names := link_names(files[COROSYNC]):
+            files[HOSTS] = "".join(_host_entries(hosts, names))
+
+    paths = (COROSYNC, HOSTS, AUTHKEY)
+    equal = [path for path in paths if len({files.get(path) for files in file_sets}) == 1]
+    shared = {path: text for path, text in file_sets[0].items() if path in equal and path != AUTHKEY}
+    for files in file_sets:
+        for path in equal:
+            files.pop(path, None)
+    if len(equal) == len(paths) and not cluster.qnetd_host:
+        sections["traffic"][CLUSTER] |= cluster_keys(cluster, plan)
+    elif shared:
+        states["shared-files"] = {"files": shared}
+        for name in sections["traffic"][CLUSTER]["corosync"]:
+            sections["network"]["nodes"][name]["linux"]["state"].append("shared-files")
+
+
+def _host_entries(hosts: str, names: Sequence[str]) -> Iterator[str]:
+    """Yield the lines of a hosts file that resolves some names like another one."""
+    for name in names:
+        for address in resolve_name(hosts, name).values():
+            yield f"{address} {name}\n"
+
+
+def _remove_unused_adapters(sections: Section) -> None:
+    """Remove the adapters without an address that no command names, and the switches that only they used."""
+    network, states = sections["network"], sections["linux_states"]
+    vacated, occupied = set(), set()
+    for name, node in network["nodes"].items():
+        steps = [step for step in linux_steps(sections) if step.get("node", name) == name]
+        users = [node.get("linux", {}), *steps]
+        users += [states[state] for state in users[0].get("state", ())]
+        words: set[str] = set()
+        for user in users:
+            for command in user.get("commands", ()):
+                words.update(str(command).replace(".", " ").split())
+        for adapter, nic in list(node["nics"].items()):
+            switch = nic["on"].partition(":")[0]
+            if adapter in words or set(nic) != {"on"} or len(node["nics"]) == 1:
+                occupied.add(switch)
+            else:
+                del node["nics"][adapter]
+                vacated.add(switch)
+    for switch in vacated - occupied:
+        if "ports" not in network["switches"].get(switch, {}):  # A real switch can lie between two others.
+            network["switches"].pop(switch, None)

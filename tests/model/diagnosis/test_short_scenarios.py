@@ -1,0 +1,92 @@
+"""A written scenario has the reported cause, only the settings that this cause needs, and all assumptions."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import multicast_harness as mcast
+import pytest
+import yaml
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.case import run
+from multicast_harness._internal.case.regression import NoScenarioError
+from multicast_harness._internal.case.shrinking.check import observe_behaviour
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.versions import resolve_versions
+from multicast_harness._internal.cli import execute
+from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
+from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.health.observation import observe
+from multicast_harness._internal.ingest.draft.guesses import ASSUMED_SNOOPING
+from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
+from multicast_harness._internal.scenario.source import parse, to_data
+
+from support.sites.collected_sites import write_site
+from support.sites.symptom_sites import Evidence, Fault, switch_file, write_case
+
+pytestmark = pytest.mark.slow
+
+EXAMPLE = Path(__file__).parents[3] / "examples/querier"
+SSH, DROP = "-A INPUT -p tcp --dport 22 -j ACCEPT", "-A INPUT -p udp --dport 5405 -j DROP"
+
+
+def diagnose(*paths):
+    return mcast.diagnose_case(list(paths), lab=False, within_s=600)
+
+
+def firewall(*rules):
+    text = "\n".join(("*filter", ":INPUT ACCEPT [0:0]", *rules, "COMMIT\n"))
+    return {"iptables-save -c": text, "/etc/iptables/rules.v4": text}
+
+
+def test_example_is_short_passes_and_keeps_the_guessed_transport(tmp_path):
+    file = tmp_path / "case.scenario.yaml"
+    file.write_text(diagnose(EXAMPLE / "old", EXAMPLE / "omping.txt").as_scenario())
+    assert len(file.read_text().splitlines()) <= 60
+    assert execute(["predict", str(file)]) is ExitCode.PASSED
+    for plan in build_all(file):
+        codes = [entry.code for entry in plan.assumptions]
+        assert codes.count(AssumptionCode.HOST_IDENTITY) == codes.count(AssumptionCode.TRANSPORT) == 1
+
+
+def test_only_the_responsible_rule_remains_and_the_control_needs_it(tmp_path):
+    site = write_site(tmp_path, [(1, 2), (3,)], {1: firewall(SSH), 3: firewall(SSH, DROP)})
+    text = diagnose(site).as_scenario()
+    assert DROP in text
+    assert SSH not in text
+
+    sections = to_data(parse(text, Path("case.scenario.yaml")))
+    assert observe_behaviour(sections, "model").drops
+    del sections["network"]["nodes"]["n3"]["firewall"]
+    sections["variants"]["fault"]["expect"] = sections["variants"]["fix"]["expect"]
+    assert observe_behaviour(sections, "model") is None
+
+
+def test_wrong_vlan_has_a_scenario_although_one_direction_still_arrives(tmp_path, monkeypatch):
+    lost = Direction(0, "n1", "n3")
+    directions = {lost: Delivery.NONE, lost.reverse(): Delivery.ALL}
+    monkeypatch.setattr(run, "observe", lambda facts: replace(observe(facts), directions=directions))
+    (tmp_path / "sw1.cfg").write_text(switch_file(Fault("wrong-vlan", 3)))
+    case = diagnose(write_site(tmp_path, [(1, 2), (3,)]))
+    assert (case.report.reproduction.status, case.report.fix.is_verified) == ("partly-reproduced", False)
+    assert list(yaml.safe_load(case.as_scenario(shrink=False))["variants"]) == ["fault", "fix"]
+
+
+def test_missing_querier_is_reproduced_by_snooping_and_not_by_a_filter(tmp_path):
+    fault, provider = Fault("no-querier"), Fault("provider")
+    folder = write_case(tmp_path / "querier", fault, Evidence(fault))
+    (folder / "sw1.cfg").unlink()
+    case = diagnose(folder)
+    assert case.report.causes[0].key == "snooping-without-querier"
+    assert ASSUMED_SNOOPING in case.report.assumptions
+
+    site = load_site([folder])
+    rollout = with_recorded_state(resolve_versions([site, site]), site)
+    assert ASSUMED_SNOOPING in rollout.assumptions
+    assert not Assessment(rollout.states[0]).membership.is_whole
+
+    filtered = diagnose(write_case(tmp_path / "provider", provider, Evidence(provider)))
+    assert filtered.simulation.filtered is not None
+    with pytest.raises(NoScenarioError):
+        replace(filtered, reading=case.reading).as_scenario()
