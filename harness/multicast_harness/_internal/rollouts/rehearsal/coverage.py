@@ -13,6 +13,7 @@ from multicast_harness._internal.changes.change_check.line_diff import (
     Unverified,
     changed_settings,
 )
+from multicast_harness._internal.changes.change_check.losses import PossibleLoss
 from multicast_harness._internal.changes.needs.catalogue import list_needs
 from multicast_harness._internal.changes.needs.cluster_versions import has_redundant_ring
 from multicast_harness._internal.changes.needs.crossings import traced_routes
@@ -48,21 +49,20 @@ _WHOLE_FILE = 0
 
 
 def without_applied(result: CheckResult, sites: Sequence[Site], states: Sequence[SiteState]) -> CheckResult:
-    """Remove the unverified changes that the replica applies from the result of the change check.
+    """Turn the unverified changes that the replica applies into assumptions.
 
     ``sites`` and ``states`` both begin with the old and the new version.
     """
     old, new = states[:2]
     applied_lines = _applied_lines(sites, old, new)
-    cluster_traffic_lines = traffic_lines(old, new) if result.unverified else set()
+    cluster_traffic_lines = traffic_lines(old, new) - applied_lines if result.unverified else set()
     remaining, assumptions = [], []
     for finding in result.unverified:
         place = finding.file, finding.line
-        if finding.needs_input:  # A replica cannot make up for missing input.
-            remaining.append(finding)
-        elif place in applied_lines:
-            continue
-        elif place in cluster_traffic_lines or finding.is_model_limit:
+        # A replica has neither the missing input nor the unknown hosts that may lose a path.
+        is_applied = place in applied_lines and not isinstance(finding, PossibleLoss)
+        is_rehearsed = is_applied or place in cluster_traffic_lines or finding.is_model_limit
+        if is_rehearsed and not finding.needs_input:
             limited = replace(finding, reason=f"rehearsed only with the cluster's traffic; {finding.reason}")
             assumptions.append(limited.out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY))
         else:
