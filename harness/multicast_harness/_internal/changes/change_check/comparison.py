@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
 from multicast_harness._internal.assumptions import Assumption
@@ -58,8 +58,7 @@ class DeliveryDifference:
     """The difference in multicast delivery during one simulated hour, before and after a change.
 
     Sender-receiver pairs that an earlier simulation has already reported are omitted. ``brief`` contains
-    the new losses after a switch restart that are too short to count as regressions. ``tolerated`` contains
-    the longer losses that end by themselves, if the network tolerates restarts.
+    the new losses after a switch restart that are too short to count as regressions.
     """
 
     today: DeliveryResult
@@ -67,7 +66,6 @@ class DeliveryDifference:
     worse: dict[Pair, DeliveryLoss]
     better: dict[Pair, DeliveryLoss]
     brief: dict[Pair, DeliveryLoss]
-    tolerated: dict[Pair, DeliveryLoss] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -186,8 +184,7 @@ class NetworkComparison:
             return False
         failed = next(difference for difference in self.differences if difference.worse)
         (result,) = _simulate([_Run(model, failed.planned.restarted)], campaign)
-        regressions = _regressions(self.network, failed.today, result, model)
-        return all(_is_tolerated(self.network, result, loss) for loss in regressions.values())
+        return not _regressions(self.network, failed.today, result, model)
 
 
 def compare(
@@ -295,19 +292,14 @@ def _difference(
         already_worse.update(difference.worse)
         already_better.update(difference.better)
 
-    worse, tolerated = {}, {}
-    for pair, loss in _regressions(network, today, planned, network.planned).items():
-        if _is_tolerated(network, planned, loss):
-            tolerated[pair] = loss
-        elif pair not in already_worse:
-            worse[pair] = loss
+    regressions = _regressions(network, today, planned, network.planned)
+    worse = {pair: loss for pair, loss in regressions.items() if pair not in already_worse}
     return DeliveryDifference(
         today=today,
         planned=planned,
         worse=_with_causes(worse, network.planned, planned.restarted, campaign),
         better=_repaired_losses(today, planned, excluded=already_better),
         brief=_new_brief_losses(today, planned, excluded=worse),
-        tolerated=tolerated,
     )
 
 
@@ -349,11 +341,6 @@ def _new_brief_losses(
         if is_new and _is_brief(planned, loss):
             brief[pair] = loss
     return brief
-
-
-def _is_tolerated(network: SimulatedNetwork, result: DeliveryResult, loss: DeliveryLoss) -> bool:
-    """Return whether a loss follows a switch restart and ends by itself, and the caller accepts that."""
-    return network.tolerates_restarts and bool(result.restarted) and loss.ends_after_restart
 
 
 def _is_brief(result: DeliveryResult, loss: DeliveryLoss) -> bool:

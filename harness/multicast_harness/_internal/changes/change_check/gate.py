@@ -139,7 +139,6 @@ class ChangeCheck:
                     simulation,
                     evaluates_connectivity=self._is_decisive(network),
                     simulates_transition=CheckScope.ORDER in self._options.scope,
-                    tolerates_restarts=self._options.tolerates_restarts,
                 )
                 simulations.append(configured)
         return tuple(simulations)

@@ -84,7 +84,6 @@ class NeedOptions:
 
     With ``require_healthy``, the result also depends on the parts of the site that do not change.
     ``scope`` selects the checks. ``order_check`` searches for a safe order, and the rehearsal provides it.
-    With ``tolerates_restarts``, a temporary loss after a hypothetical switch restart is only noted.
     """
 
     flows: Sequence[NamedFlow] = ()
@@ -92,7 +91,6 @@ class NeedOptions:
     require_healthy: bool = False
     scope: CheckScope = CheckScope.ALL
     order_check: OrderCheck | None = None
-    tolerates_restarts: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -80,8 +80,6 @@ class SimulatedNetwork:
     reachability covers a removal in the VLAN.
     """
     simulates_restarts: bool = True
-    tolerates_restarts: bool = False
-    """Whether a loss after a switch restart counts as a regression only if it does not end by itself."""
     simulates_transition: bool = True
     is_flooded: bool = False
     """Whether snooping is turned off on the placeholder for an unknown switch."""

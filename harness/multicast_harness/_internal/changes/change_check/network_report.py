@@ -31,7 +31,7 @@ def comparison_lines(comparison: NetworkComparison) -> Iterator[str]:
     yield from _scope_lines(comparison.network)
     harmless_restarts = []
     for difference in comparison.differences:
-        differs = difference.worse or difference.better or difference.brief or difference.tolerated
+        differs = difference.worse or difference.better or difference.brief
         if difference.planned.restarted and not differs:
             harmless_restarts.append(difference.planned.restarted)
         else:
@@ -107,12 +107,11 @@ def format_pairs(pairs: Sequence[Pair]) -> str:
 
 def comparison_data(comparison: NetworkComparison) -> dict[str, object]:
     """Return the results of one simulated network as a JSON object."""
-    worse, brief, tolerated, better = [], [], [], []
+    worse, brief, better = [], [], []
     for difference in comparison.differences:
         restarted = difference.planned.restarted or None
         worse += _loss_data(difference.worse, restarted)
         brief += _loss_data(difference.brief, restarted)
-        tolerated += _loss_data(difference.tolerated, restarted)
         better += _loss_data(difference.better, restarted)
     return {
         "vlans": list(comparison.network.vlans),
@@ -122,7 +121,7 @@ def comparison_data(comparison: NetworkComparison) -> dict[str, object]:
         "responsible": [asdict(line) for line in comparison.responsible],
         "worse": worse,
         "brief": brief,
-        "tolerated": tolerated,
+        "tolerated": [],  # Earlier releases have this key.
         "better": better,
     }
 

@@ -14,7 +14,7 @@ from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.verdict import Claim, Context, Decision, can_hide_failure, decide
 from ..needs.catalogue import QUORUM
 from ..needs.delivery import Health
-from ..needs.delivery_check import RESTART_S, Pair
+from ..needs.delivery_check import Pair
 from .acceptance import Acceptance, Doubt, NextStep, is_accepted, list_next_steps, next_step_lines
 from .assumption_list import assumption_lines
 from .blame import Culprit
@@ -402,26 +402,11 @@ class ChangeReport:
 
     @property
     def condition(self) -> str:
-        """The clauses that restrict a pass, for an unknown switch or a tolerated loss. May be empty."""
+        """The clauses that restrict a pass, for an unknown switch. May be empty."""
         clauses = self.result.boot.condition if self.result.boot else ""
         if any(comparison.needs_flooding for comparison in self.result.comparisons):
             clauses += "; this assumes that the switch, which is not in the input, does not snoop"
-        for switch, outage_s in self._tolerated_outages().items():
-            clauses += (
-                f"; however, a later restart of {switch} would interrupt traffic for about {outage_s:.0f} s, "
-                "which is longer than today"
-            )
         return clauses
-
-    def _tolerated_outages(self) -> dict[str, float]:
-        """Return the longest tolerated outage after the restart of each switch."""
-        longest_s: dict[str, float] = {}
-        for comparison in self.result.comparisons:
-            for difference in comparison.differences:
-                switch = difference.planned.restarted
-                for loss in difference.tolerated.values():
-                    longest_s[switch] = max(longest_s.get(switch, 0.0), loss.last_at_s - RESTART_S)
-        return longest_s
 
     @property
     def _restart_clause(self) -> str:

@@ -29,8 +29,6 @@ _RECOVERY_S = 30
 
 corosync declares a node failed in less than this time.
 """
-_SELF_HEALING_S = 600
-"""The time after a switch restart within which a temporary loss ends. It covers two membership intervals."""
 _START_UP_S = 60
 """The time within which the hosts have answered a querier's two start-up queries (RFC 3376, section 8.6)."""
 _TRAFFIC = "totem"
@@ -50,11 +48,6 @@ class DeliveryLoss:
     def breaks_cluster(self, token_s: float) -> bool:
         """Return whether the loss exceeds a token timeout, and continues after the queriers have started."""
         return self.lasts_s > token_s and self.last_at_s > _START_UP_S
-
-    @property
-    def ends_after_restart(self) -> bool:
-        """Whether the loss begins with the switch restart and ends by itself, usually at the next query."""
-        return self.at_s >= RESTART_S and self.last_at_s <= RESTART_S + _SELF_HEALING_S
 
 
 Pair = tuple[str, str]
