@@ -268,7 +268,7 @@ class Rehearsal:
 
     @property
     def _limits(self) -> tuple[Doubt, ...]:
-        return (*self.unapplied, *self.assumptions)
+        return (*self.unapplied, *self.end_state.unconfirmed_failures, *self.assumptions)
 
     @property
     def accepted(self) -> list[Doubt]:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, Unverified
 from multicast_harness._internal.changes.change_check.needs_check import CablingQuestion
 from multicast_harness._internal.changes.change_check.report import ChangeReport
 from multicast_harness._internal.changes.needs.cablings.doubts import CablingDoubt
@@ -224,7 +224,7 @@ def _result(
     doubt = request.cabling_doubt
     # If the steps were predicted for a site that may not exist, only the question about it leads further.
     is_hypothetical = doubt is not None and doubt.harmless is not None
-    unknown_needs = [] if is_hypothetical else list(_unknown_needs(outcome.main))
+    unknown_needs = [] if is_hypothetical else list(_unknown_needs(outcome.main, request.end_state))
     unapplied = (
         *gaps,
         *_unapplied(outcome, rollout.parser, rollout.source),
@@ -302,14 +302,16 @@ def _unapplied(outcome: RehearsalOutcome, parser: StepParser, source: str) -> It
     yield from coverage.unrelated_hosts(transitions, (parser.old, parser.new))
 
 
-def _unknown_needs(trial: ProcedureTrial) -> Iterator[Unverified]:
+def _unknown_needs(trial: ProcedureTrial, end_state: ChangeReport) -> Iterator[Unverified]:
     """Yield a finding for each need whose state is unknown at the end of a procedure."""
     for need in trial.final_needs.values():
-        if need.health is Health.UNKNOWN and need.name != QUORUM:  # The links give the reason.
-            reason = (
-                f"{need.title} is unknown, because {need.reason}; --ignore-need {need.name} leaves it out"
-            )
-            yield Unverified(file="", reason=reason, remedy=f"add --ignore-need {need.name}")
+        if need.health is not Health.UNKNOWN or need.name == QUORUM:  # The links give the reason.
+            continue
+        reason, option = f"{need.title} is unknown, because {need.reason}", f"--ignore-need {need.name}"
+        if end_state.needs_boot:
+            yield BootDoubt(file="", reason=reason)
+        else:
+            yield Unverified(file="", reason=f"{reason}; {option} leaves it out", remedy=f"add {option}")
 
 
 def _missing_steps(parser: StepParser, state: SiteState) -> list[str]:

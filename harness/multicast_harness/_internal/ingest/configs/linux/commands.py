@@ -1,6 +1,6 @@
 """Store the effect of the hooks of an interfaces file, which are never executed.
 
-A hook counts as used only in the forms that ``benchmarks/agreement/hook_forms.py`` confirms on a booted node.
+A hook counts as used only in the forms that ``tests/lab/hosts/test_hook_forms.py`` confirms on a booted node.
 In any other form, its probable effect is stored, but its line is marked as not understood.
 """
 
