@@ -42,7 +42,7 @@ def test_loss_depends_on_neither_start_nor_seed(tmp_path, start, seed):
 
 
 def test_cause_names_the_flooded_stream(tmp_path):
-    (verdict,) = predict(plan_of(tmp_path, overloaded_port())).outcome.verdicts
+    verdict, _ = predict(plan_of(tmp_path, overloaded_port())).outcome.verdicts
 
     assert "camera" in verdict.cause
     assert "flooded to arm" in verdict.cause

@@ -155,8 +155,9 @@ def _explain_stall(case: TracedDatagram, cluster: PlanCorosync, delivered: bool 
     """Explain a lost message by the large packet that holds it up, or return None if there is none."""
     from .tools.stalls import trace_stall  # noqa: PLC0415  most plans have no cluster
 
-    together_s = case.scene.history.clusters.together_s(cluster.number, case.receiver, case.sender)
-    if not together_s:
+    log = case.scene.history.clusters
+    together_s = log.together_s(cluster.number, case.receiver, case.sender)
+    if case.sender not in log.members(cluster.number, case.receiver, together_s):
         return None
     case = case.at(max(case.at_s, together_s))
     if (trace := trace_stall(case, cluster)) is None:

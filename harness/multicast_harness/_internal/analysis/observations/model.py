@@ -479,7 +479,8 @@ class NeighbourFault:
 
     ``problem`` is "missing" if the host should have ``address`` but does not, and "unresolved" if its
     neighbour entry has no MAC address. It is "stale" if the entry's ``mac`` belongs to no host that has the
-    address. ``mac_owner`` is the host to which that MAC address belongs, if any.
+    address. It is "diverted" if a switch sends that MAC address to another host that also has it.
+    ``mac_owner`` is the wrong host to which the MAC address belongs, if any.
     """
 
     at_s: float
