@@ -40,6 +40,13 @@ def time_run(python: str, folder: Path, *arguments: object) -> float:
     """Run scenarios in virtual time, and return the CPU time of all processes in seconds."""
     folder.mkdir()
     command = (python, "-m", "multicast_harness", "run", "--backend", "virtual", *map(str, arguments))
+    return time_command(command, folder)
+
+
+def time_command(command: tuple[str, ...], folder: Path) -> float:
+    """Run a command that must succeed, and return the CPU time of all processes in seconds."""
+    # The processes of a killed guest kernel become orphans, whose CPU time would not be counted.
+    ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     before = os.times()
     subprocess.run(command, cwd=folder, stdout=subprocess.DEVNULL, check=True)
     with suppress(ChildProcessError):
@@ -82,8 +89,6 @@ def main() -> int:
     options = parser.parse_args()
     if options.runs < 2:
         parser.error("--runs must be at least 2, because the records are compared")
-    # The processes of a killed guest kernel become orphans, whose CPU time would not be counted.
-    ctypes.CDLL(None).prctl(_PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     with tempfile.TemporaryDirectory() as name:
         is_met = measure_boot(Path(name), options.runs)
         if options.baseline:

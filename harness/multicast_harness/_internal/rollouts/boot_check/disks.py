@@ -13,6 +13,7 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.output import FolderFile
 from multicast_harness._internal.replica.kernel_state.daemon_files import (
     AUTHKEY,
     COROSYNC,
@@ -20,6 +21,7 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
     stand_in_key,
 )
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
+from multicast_harness._internal.site.host_files import HOSTS_FILE
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.scripts.boot_software import Software, needed_software
 from ..rehearsal.token_limits import idle_rotation_section
@@ -59,6 +61,10 @@ class DiskFile:
     def text(self) -> str:
         """The decoded content."""
         return self.content.decode(errors="replace")
+
+    def as_output(self) -> FolderFile:
+        """Return the form in which the file is written next to a scenario."""
+        return FolderFile(self.content, 0o755 if self.is_executable else 0o644, self.is_link)
 
 
 @dataclass(frozen=True)
@@ -126,7 +132,9 @@ def _path_below(roots: Sequence[str], name: str) -> str:
 
 
 def _read_disk(site: Site, state: SiteState, name: str, roots: Sequence[str]) -> dict[str, DiskFile]:
-    disk = {"/etc/hostname": DiskFile(f"{name}\n".encode())}
+    addresses = {"localhost": "127.0.0.1", **site.host_addresses}
+    hosts = "".join(f"{address} {host}\n" for host, address in addresses.items())
+    disk = {"/etc/hostname": DiskFile(f"{name}\n".encode()), HOSTS_FILE: DiskFile(hosts.encode())}
     # A file outside a copy of the host's tree has the path that the parsers have derived.
     firewall = state.firewalls.get(name)
     for loose in (*state.hosts[name].files, *(firewall.originals if firewall else ())):

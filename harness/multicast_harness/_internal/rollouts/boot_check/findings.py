@@ -25,11 +25,12 @@ from multicast_harness._internal.ingest.bundles.catalogue import file_kind
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.secrets.files import is_hook
-from multicast_harness._internal.site.scripts.boot_software import is_in_known_folder, shows_missing_software
+from multicast_harness._internal.site.scripts.boot_software import is_in_known_folder
 from ..rehearsal.coverage import without_applied
 from ..rehearsal.host_links import host_table
 from ..rehearsal.token_limits import PACED_TOKEN
 from . import scripts
+from .gaps import is_limit_of_lab
 from .measurement import BootMeasurement
 
 _UNEVALUATED = (
@@ -162,7 +163,7 @@ def _rejection(measurement: BootMeasurement, host: str, reason: str) -> Rejectio
 
 def _error_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverified]:
     errors = measurement.errors(BootStage.REBOOTED)
-    incomplete = {(error.host, error.unit) for error in errors if shows_missing_software(error.describe())}
+    incomplete = {(error.host, error.unit) for error in errors if is_limit_of_lab(error)}
     for error in errors:
         if (error.host, error.unit) in incomplete or error.kind == BootErrorKind.SETTING:
             continue  # These are gaps, which the user has accepted.

@@ -5,17 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 
+from multicast_harness._internal.analysis.observations.boots import BootError
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
 from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
-from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.engine.images.prepared import DEFAULT_PATH
 from multicast_harness._internal.engine.runner.images import is_file
+from multicast_harness._internal.ingest.bundles.catalogue import is_secret
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
+from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.scripts import boot_software
 from multicast_harness._internal.site.scripts.boot_limits import find_limits
 from multicast_harness._internal.site_options import MULTICAST_WORKS
@@ -34,6 +37,9 @@ def obstacles(states: Sequence[SiteState], disks: Mapping[str, HostDisks]) -> It
         yield "the change adds or removes a node or a switch"
     for node in sorted(old.files.keys() - disks.keys()):
         yield f"the input has no network files of {node}"
+    for node in old.files:
+        if None in link_addresses(old.resolved_file(node), node).values():
+            yield f"the address of {node} is a host name, and the input has no /etc/hosts for it"
 
 
 def has_removed_secret(text: str) -> bool:
@@ -43,9 +49,12 @@ def has_removed_secret(text: str) -> bool:
 
 
 def input_gaps(
-    sites: Sequence[Site], state: SiteState, disks: Mapping[str, HostDisks], root: Path
+    sites: Sequence[Site], states: Sequence[SiteState], disks: Mapping[str, HostDisks], root: Path
 ) -> Iterator[Unverified]:
-    """Yield the gaps that the files show. ``state`` is NEW, and ``root`` contains the image."""
+    """Yield the gaps that the files show. ``root`` contains the image."""
+    start, state = states
+    if _needs_key(state) and not _needs_key(start):
+        yield _gap("", "corosync now needs the same authkey on all nodes, but the lab has used a stand-in")
     needed: dict[str, str] = {}
     for name, host in disks.items():
         needed |= {software.program: file.name for software, file in host.software()}
@@ -72,6 +81,10 @@ def input_gaps(
         )
 
 
+def _needs_key(state: SiteState) -> bool:
+    return state.config.transport is Transport.KNET and state.config.knet.hash != "none"
+
+
 def _gap(file: str, reason: str, line: int = 0) -> Unverified:
     return Unverified(file=file, line=line, reason=reason, code=AssumptionCode.BOOT_SETTING)
 
@@ -91,11 +104,19 @@ def _file_gaps(path: str, file: DiskFile, old: DiskFile | None) -> Iterator[Unve
             yield _gap(file.name, reason, number)
 
 
+def is_limit_of_lab(error: BootError) -> bool:
+    """Return whether an error may result from something that only the real host has."""
+    text = " ".join(error.messages)
+    return boot_software.shows_missing_software(text) or any(
+        is_secret(word.strip("\"':,")) for word in text.split()
+    )
+
+
 def run_gaps(measurement: BootMeasurement, old_site: Site) -> Iterator[Unverified]:
     """Yield the gaps that the run shows."""
     for error in measurement.errors(BootStage.REBOOTED):
-        if boot_software.shows_missing_software(error.describe()):
-            reason = f"the lab lacks a program or a kernel feature: {error.describe()}"
+        if is_limit_of_lab(error):
+            reason = f"the lab lacks a program, a key or a kernel feature: {error.describe()}"
             yield Unverified(file="", reason=reason, code=AssumptionCode.IMAGE, remedy=_OTHER_IMAGE)
     for host, disks in measurement.scenario.disks.items():
         if not measurement.is_complete(host):

@@ -13,7 +13,6 @@ from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.image_sources import ImageSource
 from multicast_harness._internal.ingest.site_network.builder import stand_in_switch
-from multicast_harness._internal.output import FolderFile
 from multicast_harness._internal.replica.lab_corosync import with_image
 from multicast_harness._internal.replica.linux_states import Section, format_commands
 from multicast_harness._internal.replica.site_replica import DEFAULT_MEMBERSHIP_S
@@ -203,8 +202,3 @@ class BootScenario:
             yield OneLine(cluster=CLUSTER, at=at, links="up")
         for names in self.probes.names.get(period.check_s, {}).values():
             yield from (OneLine(connects=name, at=at) for name in names)
-
-
-def folder_file(file: DiskFile) -> FolderFile:
-    """Return the form in which a file of a host is written next to a scenario."""
-    return FolderFile(file.content, 0o755 if file.is_executable else 0o644, file.is_link)

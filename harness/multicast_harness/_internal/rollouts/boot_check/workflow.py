@@ -30,7 +30,7 @@ from .disks import HostDisks, read_disks
 from .findings import with_measurements
 from .measurement import BootMeasurement
 from .saved_test import check_destination, save_test
-from .scenario import BootScenario, folder_file
+from .scenario import BootScenario
 
 DEFAULT_RELEASE = "bookworm"
 BASE_PACKAGES = (
@@ -78,7 +78,7 @@ class BootCheck:
         backend = choose_backend()
         image = choose_image(self.image, disks, old.parser.network_tool)
         root = prepare(image, Path(), self.on_progress).root
-        found = list(gaps.input_gaps(sites, states[1], disks, root))
+        found = list(gaps.input_gaps(sites, states, disks, root))
         try:
             measurement = self._measure(BootScenario(states, disks, image), backend)
         except (ScenarioError, LabError, RuleRejectedError, StalledError, OutOfTimeError) as error:
@@ -105,7 +105,7 @@ class BootCheck:
             closing(ScenarioRuns(backend, Path(name), budget, progress.show_time)) as runs,
         ):
             folder = Path(name, "files")
-            files = {stored: folder_file(file) for stored, _, file in scenario.files()}
+            files = {stored: file.as_output() for stored, _, file in scenario.files()}
             write_output_folder(folder, files, option="TMPDIR")
             history, _ = runs.wait(runs.submit(scenario, lambda: scenario.sections(str(folder))))
         return BootMeasurement(scenario, history)

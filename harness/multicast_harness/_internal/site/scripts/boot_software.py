@@ -59,7 +59,7 @@ _SOFTWARE = (
 _COMMENT = re.compile(r"(?:^|\s)#.*", re.MULTILINE)
 _KNOWN_FOLDERS = re.compile(
     r"/etc/(?:(?:network|iptables|nftables(?:\.d)?|ufw|sysctl\.d|systemd|udev)/.+"
-    r"|rc\.local|(?:sysctl|nftables)\.conf)|/(?:usr/local|opt|root)/.+"
+    r"|hosts|rc\.local|(?:sysctl|nftables)\.conf)|/(?:usr/local|opt|root)/.+"
 )
 _SCHEDULED = re.compile(r".*\.timer(?:\.d/.+)?|/etc/cron.+|/var/spool/cron/.+")
 _MISSING = re.compile(

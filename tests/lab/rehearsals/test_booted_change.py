@@ -1,0 +1,32 @@
+"""A change is checked by booting its hosts."""
+
+import pytest
+from multicast_harness import rehearse
+from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.plan.build import build_all
+
+from support.changes.booted_changes import FIX, write_cluster
+from support.scenarios.booted_sites import write_site
+
+pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.xdist_group("booted")]
+
+
+def test_fix_in_rc_local_needs_a_reboot_and_is_undone_by_a_reload(tmp_path):
+    try:
+        backends.create("virtual").check_tools(build_all(write_site(tmp_path, "", {}))[0])
+    except HostError as error:
+        pytest.skip(str(error))
+    removed = {"etc/network/if-up.d/block": "#!/bin/sh\niptables -t raw -A PREROUTING -p tcp -j DROP\n"}
+    old = write_cluster(tmp_path / "old", removed)
+    new = write_cluster(tmp_path / "new", {"etc/rc.local": FIX, "usr/local/sbin/unused": FIX})
+
+    result = rehearse(old, new, boot=True, allow_programs=True)
+
+    assert result.exit_code is ExitCode.PASSED, result.verdict
+    boot = result.as_data()["end_state"]["boot"]
+    assert {"quorum", "ssh"} <= boot["faults"]["old"].keys()
+    assert boot["faults"]["rebooted"] == {}
+    assert boot["needs_reboot"]
+    assert boot["is_undone_by_reload"]
+    assert boot["unread"] == [f"{new}/{node}/usr/local/sbin/unused" for node in ("n1", "n2")]

@@ -1,0 +1,196 @@
+"""The measurements of booted hosts revise a prediction. A stand-in for the lab supplies the measurements."""
+
+import shutil
+from dataclasses import dataclass, field
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from multicast_harness import check_change, rehearse
+from multicast_harness._internal.analysis.observations.boots import BootError
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.errors import ArgumentError, ExitCode
+from multicast_harness._internal.health.measurement import RunHealth
+from multicast_harness._internal.health.symptom import Symptom, View
+from multicast_harness._internal.output import write_output_folder
+from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.rollouts.boot_check import gaps, scripts, workflow
+from multicast_harness._internal.rollouts.boot_check.measurement import BootMeasurement
+from multicast_harness._internal.rollouts.boot_check.scenario import BootScenario
+from multicast_harness._internal.rollouts.rehearsal.page import format_page
+
+from support.changes.booted_changes import FIX, RULES, write_cluster
+from support.scenarios.booted_sites import corosync_conf
+from support.scenarios.system_image import SYSTEM_IMAGE
+
+FIXED = {"etc/rc.local": FIX}
+ROUTE = f"{scripts.ROUTE}default via 10.0.0.254"
+BOOT = {"boot": True, "allow_programs": True}
+
+
+@dataclass
+class FakeLab:
+    """The stages without quorum, the error of each boot, and the lines that the rebooted hosts lack."""
+
+    broken: tuple = (BootStage.OLD,)
+    errors: dict = field(default_factory=dict)
+    lost: tuple = ()
+    scenario: BootScenario | None = None
+
+
+@pytest.fixture
+def lab(monkeypatch, tmp_path):
+    fake = FakeLab()
+
+    class Measurement(BootMeasurement):
+        def health(self, stage):
+            works = stage not in fake.broken
+            view = View(count=2 if works else 1, is_quorate=works)
+            symptom = Symptom(size=2, views={"n1": view, "n2": view})
+            return RunHealth(symptom=symptom, views=dict.fromkeys(symptom.views, frozenset([view])))
+
+        def listing(self, _host, stage):
+            read = (RULES, "etc/network/interfaces", "etc/corosync/corosync.conf", *FIXED)
+            lines = {scripts.HAS_RULES, scripts.DENIES, ROUTE, *(f"{scripts.READ}/{name}" for name in read)}
+            return lines if stage is BootStage.OLD else lines - set(fake.lost)
+
+        def is_complete(self, _host):
+            return True
+
+    def measure(_check, scenario, _backend):
+        fake.scenario, folder = scenario, tmp_path / "lab"
+        write_output_folder(folder, {name: file.as_output() for name, _, file in scenario.files()}, option="")
+        errors = [
+            BootError(at_s=0, host="n1", boot=boot, kind="hook", unit="rc-local.service", messages=(message,))
+            for boot, message in fake.errors.items()
+        ]
+        return Measurement(scenario, History(errors, plan_of(scenario.sections(str(folder)))))
+
+    monkeypatch.setattr(workflow.BootCheck, "_measure", measure)
+    monkeypatch.setattr(workflow, "choose_backend", lambda: "virtual")
+    monkeypatch.setattr(workflow, "prepare", lambda *_: SimpleNamespace(root=tmp_path))
+    monkeypatch.setattr(gaps, "is_file", lambda _, path: path.name != "pve-firewall")
+    return fake
+
+
+def write(folder, files=None):
+    return write_cluster(folder / "old", {}), write_cluster(folder / "new", FIXED | (files or {}))
+
+
+@pytest.mark.parametrize("function", [check_change, rehearse])
+@pytest.mark.parametrize(
+    "options", [{"boot": True}, BOOT | {"lab": False}, {"write_scenario": "a.scenario.yaml"}]
+)
+def test_incomplete_options_are_rejected(tmp_path, lab, function, options):
+    with pytest.raises(ArgumentError):
+        function(*write(tmp_path), **options)
+    assert lab.scenario is None
+
+
+def test_permission_alone_boots_nothing(tmp_path, lab):
+    assert check_change(*write(tmp_path), allow_programs=True).exit_code is ExitCode.UNVERIFIED
+    assert lab.scenario is None
+
+
+def test_working_script_passes_with_the_shared_image(tmp_path, lab):
+    assert check_change(*write(tmp_path), **BOOT).exit_code is ExitCode.PASSED
+    assert list(lab.scenario.image.packages) == SYSTEM_IMAGE["packages"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "measured",
+    [
+        {"broken": (BootStage.OLD, BootStage.REBOOTED)},
+        {"errors": {2: "/etc/rc.local: 3: cannot create /sys/class/net/x/mtu: Directory nonexistent"}},
+        {"lost": (scripts.HAS_RULES, scripts.DENIES)},
+    ],
+)
+@pytest.mark.parametrize("function", [check_change, rehearse])
+def test_fault_after_the_reboot_fails(tmp_path, lab, function, measured):
+    vars(lab).update(measured)
+    assert function(*write(tmp_path), **BOOT).exit_code is ExitCode.FAILED
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("files", "measured", "code"),
+    [
+        ({}, {"errors": {2: "/etc/rc.local: 2: smcroute: not found"}, "broken": tuple(BootStage)}, "image"),
+        ({}, {"errors": {2: "/etc/rc.local: 2: cannot open /etc/vpn.key: No such file"}}, "image"),
+        ({}, {"errors": {1: "/etc/rc.local: 2: failed", 2: "/etc/rc.local: 3: failed"}}, "boot-error"),
+        ({}, {"lost": (scripts.DENIES,)}, "host-setting"),
+        ({}, {"lost": (ROUTE,)}, "host-setting"),
+        ({}, {"broken": (BootStage.RELOADED,)}, "unknown-effect"),
+        ({"etc/pve/firewall/cluster.fw": "[OPTIONS]\nenable: 1\n"}, {}, "image"),
+        ({"etc/ferm/ferm.conf": "chain INPUT policy DROP;\n"}, {}, "image"),
+        ({"etc/rc.local": FIX + "login <hidden>\n"}, {}, "boot-setting"),
+        ({"etc/modprobe.d/bond.conf": "options bonding mode=0\n"}, {}, "boot-setting"),
+        ({"etc/systemd/system/late.timer": "[Timer]\nOnBootSec=1h\n"}, {}, "boot-setting"),
+        ({"etc/corosync/corosync.conf": corosync_conf(2, "crypto_hash: sha256")}, {}, "boot-setting"),
+    ],
+)
+def test_limit_of_the_boot_withholds_the_verdict(tmp_path, lab, files, measured, code):
+    vars(lab).update(measured)
+    report = check_change(*write(tmp_path, files), **BOOT)
+    assert report.exit_code is ExitCode.UNVERIFIED, report.verdict
+    assert AssumptionCode(code) in {doubt.code for doubt in report.unverified}
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lab")
+def test_start_that_contradicts_the_stated_condition_is_unverified(tmp_path):
+    old = write_cluster(tmp_path / "old", {RULES: None}, transport="udp")
+    new = write_cluster(tmp_path / "new", {RULES: None} | FIXED, transport="udp")
+    report = check_change(old, new, multicast="works", **BOOT)
+    assert report.exit_code is ExitCode.UNVERIFIED
+    assert AssumptionCode.START_MISMATCH in {doubt.code for doubt in report.unverified}
+
+
+@pytest.mark.usefixtures("lab")
+def test_unmeasured_need_keeps_its_predicted_fault(tmp_path):
+    old, new = write(tmp_path)
+    for folder, gateway in ((old, "10.0.0.254"), (new, "10.9.9.9")):
+        file = folder / "n1/etc/network/interfaces"
+        file.write_text(f"{file.read_text()}gateway {gateway}\n")
+    assert check_change(old, new, **BOOT).exit_code is ExitCode.FAILED
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lab")
+def test_booted_repair_passes_without_a_runbook(tmp_path):
+    result = rehearse(*write(tmp_path), **BOOT)
+    assert result.exit_code is ExitCode.PASSED
+    assert result.safe_runbook is None
+    assert result.verdict in result.lines(show_all=True)
+    assert result.advice in format_page(result)
+
+
+def test_archive_keeps_modes_links_and_removals(tmp_path, lab):
+    link = "etc/systemd/system/multi-user.target.wants/fix.service"
+    folders = write(tmp_path, {link: Path("/etc/systemd/system/fix.service"), RULES: None, "opt/plain": FIX})
+    (folders[1] / "n1/opt/plain").chmod(0o644)
+    check_change(*(shutil.make_archive(folder, "gztar", folder) for folder in folders), **BOOT)
+    disks = lab.scenario.disks["n1"]
+    assert set(disks.changed) == {f"/{name}" for name in (link, RULES, "opt/plain", *FIXED)}
+    assert disks.new[f"/{link}"].is_link
+    assert disks.new["/etc/rc.local"].is_executable
+    assert not disks.new["/opt/plain"].is_executable
+    assert f"/{RULES}" not in disks.new
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lab")
+def test_saved_test_is_valid_and_has_no_secrets(tmp_path):
+    files = {"etc/corosync/authkey": "hunter2", "opt/login": "PASSWORD=hunter2\n", "opt/link": Path("login")}
+    old, new = write(tmp_path, files)
+    file = tmp_path / "fix.scenario.yaml"
+    for _ in range(2):  # The second run replaces the output of the first.
+        check_change(old, new, write_scenario=file, **BOOT)
+    assert build_all(file)[0].booted_nodes == ("n1", "n2")
+    texts = [path.read_text() for path in (tmp_path / "fix.files").rglob("*") if path.is_file()]
+    assert FIX in texts
+    assert not any("hunter2" in text for text in texts)
