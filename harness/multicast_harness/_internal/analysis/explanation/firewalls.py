@@ -7,19 +7,18 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
-from ipaddress import IPv6Address, ip_address
+from ipaddress import ip_address
 
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.firewall.frames import EPHEMERAL_PORT
 from multicast_harness._internal.net.protocols.firewall.packet import (
-    ICMPV6,
-    IGMP,
     Direction,
     Packet,
     State,
     is_established,
 )
+from multicast_harness._internal.plan.types.filtering import query_packet, report_packet, report_source
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost
 from multicast_harness._internal.plan.types.streams import with_reply_ports
 from multicast_harness._internal.text import abbreviate
@@ -28,10 +27,6 @@ from .subject import TracedDatagram
 
 _MAX_QUOTED = 2
 _DROPS = re.compile(r"\b(drop|reject)\b", re.IGNORECASE)
-_IGMP_QUERY, _IGMP_RECORDS = 0x11, 0x22
-_MLD_QUERY, _MLD_RECORDS = 130, 143
-_TO_HOSTS = {"igmp": "224.0.0.1", "mld": "ff02::1"}
-_TO_ROUTERS = {"igmp": "224.0.0.22", "mld": "ff02::16"}
 
 
 def drops_datagram(
@@ -110,10 +105,10 @@ def drops_queries(case: TracedDatagram, name: str, querier: str, group: str = ""
     This checks general queries, or group-specific queries if ``group`` is given. The special return values
     are the same as for ``drops_datagram``.
     """
-    kind = _IGMP_QUERY if case.protocol == "igmp" else _MLD_QUERY
-    return _dropping_rule(
-        case, name, Direction.IN, _message(case, querier, group or _TO_HOSTS[case.protocol], kind)
-    )
+    query = replace(query_packet(ip_address(querier)), size=case.messages.size)
+    if group:
+        query = replace(query, destination=ip_address(group))
+    return _dropping_rule(case, name, Direction.IN, query)
 
 
 def drops_reports(case: TracedDatagram, name: str) -> str | None:
@@ -122,24 +117,10 @@ def drops_reports(case: TracedDatagram, name: str) -> str | None:
     Return an empty string if the reports pass, or None if the rules cannot be evaluated.
     """
     host = case.scene.hosts[name]
-    source = host.address if case.protocol == "igmp" else host.link_local or IPv6Address(0)
-    kind = _IGMP_RECORDS if case.protocol == "igmp" else _MLD_RECORDS
-    target = _TO_ROUTERS[case.protocol]
-    if case.protocol == "igmp" and host.forced_version.get(Dialect.IGMP) in {1, 2}:
-        kind, target = 0x16, case.group
-    return _dropping_rule(case, name, Direction.OUT, _message(case, str(source), target, kind))
-
-
-def _message(case: TracedDatagram, source: str, target: str, kind: int) -> Packet:
-    four = case.protocol == "igmp"
-    return Packet(
-        protocol=IGMP if four else ICMPV6,
-        source=ip_address(source),
-        destination=ip_address(target),
-        message_type=kind,
-        size=case.messages.size,
-        hop_by_hop=not four,
-    )
+    group = ip_address(case.group)
+    is_legacy = case.protocol == "igmp" and host.forced_version.get(Dialect.IGMP) in {1, 2}
+    report = report_packet(report_source(host, group), group, records=not is_legacy)
+    return _dropping_rule(case, name, Direction.OUT, replace(report, size=case.messages.size))
 
 
 def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:

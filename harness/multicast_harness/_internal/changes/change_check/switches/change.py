@@ -153,7 +153,7 @@ class SwitchChange:
         """Return the version of the switch that contains a changed statement."""
         return self.old if change.kind == "removed" else self.new
 
-    def replacement(self, change: SettingChange) -> SettingChange | None:
+    def _replacement(self, change: SettingChange) -> SettingChange | None:
         """Return the added version of a statement whose value changes, or None if there is no such pair."""
         versions = self._by_statement[_statement(change)]
         kinds = [version.kind for version in versions]
@@ -180,7 +180,7 @@ class SwitchChange:
     def _culprit(self, change: SettingChange) -> Culprit:
         """Return the line to cite for a change: its own line, its replacement, or the header of its block."""
         kind = change.kind
-        replacement = self.replacement(change)
+        replacement = self._replacement(change)
         if replacement is not None:
             change, kind = replacement, "changed"
         setting = change.setting
