@@ -10,7 +10,7 @@ from .acceptance import acceptance_key
 from .blame import Culprit
 from .cluster_check import ClusterComparison
 from .comparison import NetworkComparison
-from .line_diff import EndangeredNeed, SettingChange, Unverified
+from .line_diff import BootDoubt, EndangeredNeed, SettingChange, Unverified
 from .rejections import Rejection
 
 
@@ -44,11 +44,14 @@ def one_per_line(unverified: Sequence[Unverified], excluded: set[tuple[str, int]
     ordered = sorted(unverified, key=_ease_of_resolution)
     by_place: dict[tuple[str, int, str, Hashable], Unverified] = {}
     for item in ordered:
-        if (item.file, item.line) in excluded:
+        may_repair = isinstance(item, BootDoubt) and item.may_repair  # It puts the failure itself in doubt.
+        if (item.file, item.line) in excluded and not may_repair:
             continue
         # A whole file can have several findings, which differ in their text or reason.
         detail = "" if item.line else (item.text or item.reason)
-        by_place.setdefault((item.file, item.line, detail, acceptance_key(item)), item)
+        first = by_place.setdefault(key := (item.file, item.line, detail, acceptance_key(item)), item)
+        if may_repair and isinstance(first, BootDoubt):
+            by_place[key] = replace(first, may_repair=True)
     return tuple(by_place.values())
 
 

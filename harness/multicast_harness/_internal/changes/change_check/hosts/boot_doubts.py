@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from functools import cached_property
 from ipaddress import ip_address
+from stat import S_IXUSR
 from typing import NamedTuple
 
 from multicast_harness._internal.changes.needs.crossings import ProvenPaths
@@ -17,6 +18,7 @@ from multicast_harness._internal.changes.needs.multicast import MulticastDeliver
 from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
+from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.host_service_files import enables_front_end, etc_path
 from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
@@ -59,12 +61,14 @@ def with_boot_doubts(
     changed: dict[str, bool] = {}
     unchanged: list[InputFile] = []
     findings = list(findings)
+    with_other_mode = _with_other_mode(old, new)
     for before, after in pair_files(old.files, new.files):
-        if before and after and before.digest == after.digest:
+        is_same_text = before is not None and after is not None and before.digest == after.digest
+        if after and is_same_text and not (after.name in with_other_mode and _is_script(after)):
             unchanged.append(after)
         elif (file := after or before) and _is_unevaluated(file, new):
             changed[file.member.name] = after is not None
-            if before and after and not file.problem:  # The parsers take it for a rule set of its own.
+            if before and after and (is_same_text or not file.problem):  # No other check reports the file.
                 findings.append(Unverified(file=file.member.name, reason=_CHANGED))
 
     for finding in findings:
@@ -85,7 +89,20 @@ def with_boot_doubts(
         else:
             yield finding
     if needs is not None:
-        yield from _UntestedFiles(needs, new, requires_healthy=requires_healthy).doubts(unchanged)
+        added = {(item.file, item.line) for item in findings if isinstance(item, Unverified) and item.change}
+        untested = _UntestedFiles(needs, new, requires_healthy=requires_healthy).doubts(unchanged)
+        yield from (doubt for doubt in untested if (doubt.file, doubt.line) not in added)
+
+
+def _with_other_mode(old: Site, new: Site) -> set[str]:
+    """Return the keys of the files that become executable, or that no longer are."""
+    modes = {file_key(old, member.name): member.mode for member in old.given}
+    keys = set()
+    for member in new.given:
+        key = file_key(new, member.name)
+        if (mode := modes.get(key)) and member.mode and (mode ^ member.mode) & S_IXUSR:
+            keys.add(key)
+    return keys
 
 
 def _restated(finding: Unverified, reason: str, *, may_repair: bool) -> BootDoubt:

@@ -1,0 +1,128 @@
+"""A hook or a file that the prediction does not evaluate decides nothing."""
+
+import pytest
+from multicast_harness import check_change, rehearse
+from multicast_harness._internal.changes.change_check.line_diff import BOOT_REMEDY
+
+from support.changes.host_fixes import (
+    CLOSED_FIREWALL,
+    DROPPED_QUERIES,
+    EN_DASH_RULE,
+    HEALTHY,
+    MULTICAST_RULE,
+    NO_QUERIER,
+    PORT_RULE,
+    Variation,
+    interfaces,
+    saved_rules,
+    script,
+    transport,
+)
+
+pytestmark = pytest.mark.slow
+
+NO_SNOOPING = "echo 0 > /sys/class/net/vmbr0/bridge/multicast_snooping"
+HOOK = f"post-up {NO_SNOOPING}"
+DROP = "iptables -I INPUT -m pkttype --pkt-type multicast -j DROP"
+RULES = saved_rules(MULTICAST_RULE, PORT_RULE)
+UFW = "*filter\n:ufw-user-input - [0:0]\n-A ufw-user-input -p tcp --dport {} -j ACCEPT\nCOMMIT\n"
+NFT = """\
+table inet t {
+  chain input {
+    type filter hook input priority 0; policy drop;
+  }
+}
+include "/etc/nftables.d/*.nft"
+"""
+STRICT_FILTER = {"etc/sysctl.d/60-hardening.conf": "net.ipv4.conf.default.rp_filter = 1\n"}
+STOCK_FILES = {
+    **script("echo never > /sys/kernel/mm/transparent_hugepage/enabled", "ethtool -K eth0 tso off"),
+    **script("chronyc onoffline", path="etc/network/if-up.d/chrony"),
+    **STRICT_FILTER,
+    "etc/systemd/system/exporter.service": "[Service]\nExecStart=/usr/bin/prometheus-node-exporter\n",
+    "etc/ufw/ufw.conf": "ENABLED=no\n",
+    "etc/ufw/user.rules": UFW.format(22),
+}
+UNVERIFIED = (
+    Variation("conditional hook", DROPPED_QUERIES, interfaces(f"post-up test -e /x && {NO_SNOOPING}")),
+    Variation("no-break space", DROPPED_QUERIES, interfaces(HOOK.replace(" 0", "\xa00"))),
+    Variation("rule in a hook", DROPPED_QUERIES, interfaces(f"post-up iptables {MULTICAST_RULE}")),
+    Variation("old script", CLOSED_FIREWALL.with_files(script(DROP)), RULES),
+    Variation(
+        "old hook", DROPPED_QUERIES.with_files(interfaces(f"up {DROP}")), interfaces(f"up {DROP}", HOOK)
+    ),
+    Variation(
+        "moved fix", DROPPED_QUERIES.with_files(interfaces(HOOK)), {**interfaces(), **script(NO_SNOOPING)}
+    ),
+    Variation(
+        "ufw",
+        HEALTHY.with_files({"etc/ufw/user.rules": UFW.format(22)}),
+        {"etc/ufw/user.rules": UFW.format("22:5405")},
+    ),
+    Variation(
+        "included rules",
+        HEALTHY.with_files({"etc/nftables.conf": NFT}),
+        {"etc/nftables.d/a.rules": "add rule inet t input accept\n"},
+    ),
+)
+PASSING = (
+    Variation("stock files", CLOSED_FIREWALL.with_files(STOCK_FILES), RULES),
+    Variation(
+        "corrected stanza", DROPPED_QUERIES.with_files(interfaces(HOOK, stanza="eth0")), interfaces(HOOK)
+    ),
+    Variation(
+        "dash in a comment", CLOSED_FIREWALL, saved_rules(f"# {EN_DASH_RULE}", MULTICAST_RULE, PORT_RULE)
+    ),
+    Variation("udpu with mcastaddr", NO_QUERIER, transport("transport: udpu")),
+)
+FAILING = (
+    Variation("en dash", CLOSED_FIREWALL, saved_rules(MULTICAST_RULE, EN_DASH_RULE)),
+    Variation("pre-up", DROPPED_QUERIES, interfaces(f"pre-up {NO_SNOOPING}")),
+)
+
+
+def check(folders, **options):
+    return check_change(*folders, require_healthy=True, lab=False, **options)
+
+
+@pytest.mark.parametrize("variation", UNVERIFIED, ids=lambda variation: variation.title)
+def test_unevaluated_file_makes_a_boot_the_next_step(tmp_path, variation):
+    report = check(variation.write(tmp_path))
+
+    assert report.status == "unverified", report.verdict
+    assert report.next_steps[0].remedy == BOOT_REMEDY
+
+
+@pytest.mark.parametrize("variation", PASSING + FAILING, ids=lambda variation: variation.title)
+def test_evaluated_fix_needs_no_boot(tmp_path, variation):
+    report = check(variation.write(tmp_path))
+
+    assert report.status == ("passed" if variation in PASSING else "failed"), report.unverified
+
+
+def test_accepted_script_neither_confirms_nor_removes_a_fault(tmp_path):
+    folders = Variation("script", DROPPED_QUERIES, script(NO_SNOOPING)).write(tmp_path)
+    accept = [f"n{number}/etc/rc.local" for number in (1, 2, 3)]
+
+    for result in (check(folders, accept=accept), rehearse(*folders, accept=accept, lab=False)):
+        assert result.status == "unverified"
+        assert (result.next_steps[0].remedy, result.next_steps[0].accept) == (BOOT_REMEDY, ())
+
+
+def test_old_script_of_a_working_site_matters_only_if_its_mode_changes(tmp_path):
+    old, new = Variation("no change", HEALTHY.with_files(script(DROP)), {}).write(tmp_path)
+    assert check_change(old, new).status == "passed"
+
+    (old / "n1/etc/rc.local").chmod(0o644)
+    assert check_change(old, new).status == "unverified"
+
+
+def test_reverse_path_filter_is_a_doubt_for_a_querier_in_another_subnet(tmp_path):
+    old, new = NO_QUERIER.with_files(STRICT_FILTER), HEALTHY.with_files(STRICT_FILTER)
+    folders = old.write(tmp_path / "old"), new.write(tmp_path / "new")
+    for switch in tmp_path.glob("*/ex1.conf"):
+        switch.write_text(switch.read_text().replace("10.0.0.254", "192.0.2.1"))
+
+    places = {(item.file, item.line) for item in check(folders).unverified}
+
+    assert (str(tmp_path / "new/n1/etc/sysctl.d/60-hardening.conf"), 1) in places
