@@ -5,7 +5,8 @@ python -m benchmarks.accuracy.program_causes [--every N] [NAME ...]
 For each fault variant, the model finds the longest loss of a multicast stream at a member, and explains a
 datagram in its middle. The variant then runs in virtual time up to that datagram, with feed.py
 as the sender and the receivers. Join and leave steps start and kill the receivers. The causes are the same if
-the report of the programs stops at the same hop with the same sentences, apart from times.
+the report of the programs has the same sentences, apart from times and notation. "not lost" means that the
+receiver printed the datagram, so that the programs did not reproduce the fault.
 
 Variants with emulated host stacks are left out, because only streams use those stacks. The exit code is 1 if
 a report stops at another device than the stream, or if fewer than 90% of the causes are the same.
@@ -26,6 +27,7 @@ from multicast_harness import run_scenario
 from multicast_harness._internal.analysis.explanation import Explanation, explain
 from multicast_harness._internal.analysis.explanation.programs.losses import find_losses
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.program_log import find_output
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, Plan, PlanStream
@@ -37,7 +39,13 @@ from support.scenarios.bundled import PLANS
 MIN_LOST = 4
 TARGET = 0.9
 OPERATIONS = {ActionKind.JOIN: ProgramOperation.START, ActionKind.LEAVE: ProgramOperation.KILL}
-TIME = re.compile(r"[\d.]+ s\b|the start")
+DETAILS = re.compile(r"[\d.]+ s\b|the start| \(VLAN \d+\)|\.\d+(?=\))| \[\d+:\d+\]|iptables -P |:| -m udp")
+NO_QUERIER = re.compile(r"(No switch, router or host in the network runs|The scenario defines no) .*?\. ")
+
+
+def normalise(cause: str) -> str:
+    """Remove times, counters and differences in notation. A lab words a missing querier more cautiously."""
+    return NO_QUERIER.sub("No querier. ", DETAILS.sub("", cause))
 
 
 def find_stream_loss(plan: Plan) -> tuple[PlanStream, Explanation] | None:
@@ -115,11 +123,15 @@ def compare(plan: Plan, folder: Path) -> str:
     changed = with_programs(plan, stream, expected)
     outcome = run_scenario(changed, backend="virtual", folder=folder, allow_programs=True)
     receiver = plan.host(expected.receiver).owner
-    losses = find_losses(History(read(outcome.folder), changed), changed.duration_s, (receiver,))
+    history = History(read(outcome.folder), changed)
+    losses = find_losses(history, changed.duration_s, (receiver,))
     wanted, stop = expected.stopped_at, losses[0].stopped_at if losses else None
-    if stop is not None and TIME.sub("", wanted.cause) in TIME.sub("", losses[0].summary):
+    if stop is not None and normalise(wanted.cause) in normalise(losses[0].summary):
+        print(f"{plan.name}: same cause", flush=True)
         return "same cause"
-    result = "no cause"
+    runs = [run for run in history.programs.executions if run.started.host == receiver]
+    is_received = any(find_output(runs, "got", expected.at_s - stream.period_s))
+    result = "not lost" if is_received else "no cause"
     if stop is not None:
         result = "same device" if stop.device == wanted.device.partition(":")[0] else "other device"
     print(
@@ -141,7 +153,10 @@ def main() -> int:
             filter(None, (compare(plan, Path(folder)) for plan in selected[:: arguments.every]))
         )
     print(f"{results.total()} variants: {dict(results)}")
-    return int(results["other device"] > 0 or results["same cause"] < TARGET * results.total())
+    return int(
+        results["other device"] > 0
+        or results["same cause"] < TARGET * (results.total() - results["not lost"])
+    )
 
 
 if __name__ == "__main__":

@@ -83,6 +83,7 @@ def main() -> int:
                 seconds, flows = worker.stdout.readline().split()
                 assert bool(int(flows)) is observes, "the lab did not use the copy of the package"
                 times_s[observes].append(float(seconds))
+                print(f"{float(seconds):.3f} s, {flows} flow records", flush=True)
     without_s, with_s = (statistics.median(values[1:]) for values in times_s.values())
     print(
         f"CPU time: {without_s:.3f} s without and {with_s:.3f} s with flows ({with_s / without_s - 1:+.1%})"

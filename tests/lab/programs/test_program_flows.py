@@ -14,6 +14,7 @@ from multicast_harness._internal.errors import ArgumentError, LabError
 from multicast_harness._internal.net.wire import pcap
 
 from support.scenarios import feed
+from support.scenarios.booted_sites import NO_COROSYNC, write_site
 
 pytestmark = [pytest.mark.lab, pytest.mark.xdist_group("user-programs")]
 
@@ -30,9 +31,16 @@ DUAL = (
     "pub: {nics: {eth0: {on: sw1, address: 10.1.0.1/24}, eth1: {on: sw2, address: 10.2.0.1/24}}}, "
     "sub: {nics: {eth0: {on: sw1, address: 10.1.0.2/24}, eth1: {on: sw2, address: 10.2.0.2/24}}}}"
 )
+JUMBO = FLAT.replace("pub: {", "pub: {mtu: 9000, ").replace("querier: on", "querier: on, mtu: 1500")
 RECEIVE = "bind join read"
 MDNS = "--group 224.0.0.251 --port 5353"
 MDNS6 = "--group ff02::fb --port 5353 --interface eth0"
+PERL_RECEIVER = """
+socket(S, AF_INET, SOCK_DGRAM, 0);
+bind(S, pack_sockaddr_in(5000, INADDR_ANY));
+setsockopt(S, IPPROTO_IP, IP_ADD_MEMBERSHIP, inet_aton("239.1.2.3") . inet_aton("10.0.0.1")) or die;
+1 while recv(S, $data, 100, 0);
+"""
 NFT = "nft 'table inet own { chain in { type filter hook input priority 0; udp dport 5000 drop; }; }'"
 
 
@@ -77,6 +85,7 @@ FAULTS = {
     "ttl": (ROUTED, "--ttl 1", RECEIVE, "r1", "TTL of 1"),
     "mtu of one earlier datagram": (NARROW, "--sizes 8 1400 8 8 --count 4", RECEIVE, "sw1", "1300"),
     "mtu of fragments": (NARROW, "--sizes 2000", RECEIVE, "sw1", "1300"),
+    "mtu of the sender's port": (JUMBO, "--sizes 4000", RECEIVE, "pub", "4028"),
     "other group": (FLAT, "", f"{RECEIVE} --group 239.1.2.4", "sub", "239.1.2.4"),
     "other port": (FLAT, "", f"{RECEIVE} --port 5001", "sub", "5001"),
     "unicast bind": (FLAT, "", f"{RECEIVE} --address sub", "sub", "10.77.0.2"),
@@ -162,6 +171,37 @@ def test_a_sender_without_carrier_is_named(opened):
         lab.do(link_down="pub")
         lab.sleep(10)
     assert_loss(lab, "pub", "down")
+
+
+@pytest.mark.parametrize("backend", ["netns", "virtual"])
+def test_datagrams_that_the_senders_link_drops_count_as_sent(opened, backend):
+    with opened(FLAT, backend) as lab:
+        start(lab, "sub", RECEIVE)
+        lab.do(silence={"from": "pub", "to": "sw1"})
+        lab.wait_until(lambda: lab.tables("sw1").groups, within=20, every=0.1)
+        start(lab, "pub", "send --count 3 --period 0").wait(within=20)
+        assert [flow.count for flow in lab.nodes["pub"].multicast().sent] == [3]
+    assert_loss(lab, "pub", "sw1:p1")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("kernel")
+def test_the_rules_of_a_booted_node_apply_to_its_bridge(tmp_path):
+    shutil.copy(feed.__file__, tmp_path)
+    file = write_site(tmp_path, "", NO_COROSYNC)
+    with open_lab(file, backend="virtual", directory=tmp_path, folder=tmp_path / "runs") as lab:
+        node = lab.nodes["n1"]
+        node.start("perl", "-MSocket=:all", "-e", PERL_RECEIVER)
+        node.run("sh", "-ec", "iptables -A INPUT -i vmbr0 -j ACCEPT; iptables -P INPUT DROP")
+        start(lab, "peer", "send")
+        lab.sleep(5)
+        assert node.multicast().joined["239.1.2.3"] == ["vmbr0"]
+        assert "multicast loss" not in lab.describe()
+        node.run("sh", "-c", "iptables -I INPUT -i vmbr0 -p udp -j DROP")
+        lab.sleep(5)
+    (loss,) = stored_losses(lab)
+    assert loss.stopped_at.device == "n1"
+    assert "-i vmbr0 -p udp" in loss.summary
 
 
 def test_an_unknown_cause_names_the_last_place(opened):

@@ -52,7 +52,7 @@ class FlowSeen(MulticastRecord):
         if at_s >= self.at_s:
             return self
         periods = int((at_s - self.first_s) / self.period_s)
-        return replace(self, at_s=self.first_s + periods * self.period_s, count=periods + 1)
+        return replace(self, at_s=round(self.first_s + periods * self.period_s, 6), count=periods + 1)
 
 
 class Channel(NamedTuple):

@@ -129,7 +129,7 @@ class ObservedDatagram:
         # The trace doubts the firewall of a host with programs, which is unnecessary if it was recorded.
         history.programs = ProgramLog()
         for execution in self._history.programs.executions:
-            if self._firewall(execution.started.host) is None:
+            if not self._firewall(execution.started.host):
                 history.programs.executions.append(execution)
         return history, stream
 
@@ -145,6 +145,12 @@ class ObservedDatagram:
     def _as_observed(self, host: PlanHost) -> PlanHost:
         if (firewall := self._firewall(host.owner)) is not None:
             host = replace(host, firewall=firewall)
+        if host.name == self.target.name and not host.managed:  # its rules may name a bridge or a bond
+            reached = self._interfaces_reached(host.owner, MAX_TRANSIT_S)
+            joined = max(
+                self._joined, key=lambda name: (name in reached, name != "lo"), default=host.interface
+            )
+            host = replace(host, interface=joined)
         if self.origin is None or host.name != self.origin.name:
             return host
         source = ip_address(self.sent.source)
@@ -158,9 +164,10 @@ class ObservedDatagram:
             node = self.target.name if log is self._log else name
             for sample in () if is_automatic(stream.group) else log.samples:
                 is_member = self.sent.group in sample.groups
-                is_just_after = is_member and 0 < sample.at_s - stream.start_s <= JOIN_DELAY_S
-                at_s = stream.start_s if is_just_after else sample.at_s
-                yield Membership(at_s=at_s, node=node, stream=stream.number, joined=is_member)
+                if not 0 < sample.at_s - stream.start_s <= JOIN_DELAY_S:
+                    yield Membership(at_s=sample.at_s, node=node, stream=stream.number, joined=is_member)
+                elif is_member:
+                    yield Membership(at_s=stream.start_s, node=node, stream=stream.number, joined=True)
 
     # --- the observations ---------------------------------------------------------------------------------
 

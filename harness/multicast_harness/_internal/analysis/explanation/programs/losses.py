@@ -195,7 +195,7 @@ def _has_relay(history: History, sent: FlowSeen, receiver: MulticastLog) -> bool
 def _find_size_limit(
     scene: NetworkState, records: list[FlowSeen], receiver: str, until_s: float
 ) -> Explanation | None:
-    """Explain the loss of a flow's largest datagram, if an empty datagram would have passed at that time."""
+    """Explain the loss of a flow's largest datagram, unless the same hop would drop an empty datagram too."""
     candidates = (seen for seen in records if seen.max_size_s <= until_s)
     if (largest := max(candidates, key=lambda seen: (seen.max_size, seen.at_s), default=None)) is None:
         return None
@@ -203,8 +203,10 @@ def _find_size_limit(
     datagram = ObservedDatagram(scene, sent, receiver)
     if datagram.has_arrived() or (found := datagram.explain()).stopped_at is None:
         return None
-    empty = ObservedDatagram(scene, replace(sent, size=0), receiver).trace(has_arrived=True)
-    return found if empty is not None and empty.stopped_at is None else None
+    empty = ObservedDatagram(scene, replace(sent, size=0), receiver).trace(has_arrived=False)
+    if empty is None or found.hops[-1].passes is False:
+        return None
+    return None if any(hop.why == found.stopped_at.why for hop in empty.hops) else found
 
 
 def _find_random_loss(

@@ -102,7 +102,12 @@ class InstalledTables:
 
 
 def filter_tables(
-    plan: Plan, fabric: Fabric, is_unnoticed: Callable[[End], bool], name: str
+    plan: Plan,
+    fabric: Fabric,
+    is_unnoticed: Callable[[End], bool],
+    name: str,
+    *,
+    is_logged: Callable[[End], bool] = lambda _: False,
 ) -> Iterator[FilterTable]:
     """Yield the nftables tables, all called ``name``, for the packet filters of all lab switches.
 
@@ -122,7 +127,10 @@ def filter_tables(
             owner = f"namespace {namespace}"  # the VLANs of a real bridge share one
         if owner not in tables:
             tables[owner] = FilterTable(
-                namespace, nft.NFPROTO_NETDEV, *drop_action(unnoticed=is_unnoticed(end)), name
+                namespace,
+                nft.NFPROTO_NETDEV,
+                *drop_action(unnoticed=is_unnoticed(end), logged=is_logged(end)),
+                name,
             )
         for item in filters:
             tables[owner].add_link_filter(device, item)

@@ -20,7 +20,7 @@ from ..linux.namespaces import inside
 from ..linux.offload import compute_checksums
 from .fabric import Fabric
 from .filters import InstalledTables, filter_tables
-from .losses import Losses, drop_oversized, drop_tagged, loss_rules, require_silent_drops
+from .losses import Losses, can_log_drops, drop_oversized, drop_tagged, loss_rules, require_silent_drops
 from .relay import Relay, member_ends
 
 
@@ -31,7 +31,9 @@ class ImpairedLinks:
     the plan needs packet loss or filters and the kernel lacks support.
     """
 
-    def __init__(self, plan: Plan, fabric: Fabric, loop: Loop) -> None:
+    def __init__(self, plan: Plan, fabric: Fabric, loop: Loop, *, observed: bool = False) -> None:
+        self._is_observed = observed
+        """Whether the lab counts the multicast that hosts send, even if their links drop it."""
         self._plan = plan
         self._fabric = fabric
         self._switches = {switch.name: switch.data_plane for switch in plan.switches}
@@ -116,7 +118,9 @@ class ImpairedLinks:
                 self._disable_offload(self._active[end])
 
     def _install_filters(self) -> None:
-        tables = filter_tables(self._plan, self._fabric, self._is_unnoticed, self._filters.next_name())
+        tables = filter_tables(
+            self._plan, self._fabric, self._is_unnoticed, self._filters.next_name(), is_logged=self._is_logged
+        )
         self._filters.replace(tables, "install the port filters")
 
     def _disable_offload(self, impaired: ImpairedEnd) -> None:
@@ -138,7 +142,9 @@ class ImpairedLinks:
 
     def _losses_of(self, end: End) -> Losses:
         if end not in self._losses:
-            self._losses[end] = Losses(*self._interface_of(end), unnoticed=self._is_unnoticed(end))
+            self._losses[end] = Losses(
+                *self._interface_of(end), unnoticed=self._is_unnoticed(end), logged=self._is_logged(end)
+            )
         return self._losses[end]
 
     def _is_unnoticed(self, end: End) -> bool:
@@ -150,6 +156,13 @@ class ImpairedLinks:
         if end.device in self._switches:
             return self._switches[end.device] is DataPlane.OPENVSWITCH
         return self._hides_from_hosts
+
+    def _is_logged(self, end: End) -> bool:
+        return end.device not in self._switches and self._logs_drops
+
+    @cached_property
+    def _logs_drops(self) -> bool:
+        return self._is_observed and can_log_drops(self._fabric.host_fd(self._plan.hosts[0].name))
 
     @cached_property
     def _hides_from_hosts(self) -> bool:
@@ -183,7 +196,9 @@ class ImpairedLinks:
         is_needed = mtu < host.mtu or sets_mtu or installed is not None
         if is_needed and mtu != installed and self._hides_from_hosts:
             namespace = self._fabric.host_fd(host.name)
-            drop_oversized(namespace, host.interface, mtu, owner=self._filters.socket(namespace))
+            drop_oversized(
+                namespace, host.interface, mtu, owner=self._filters.socket(namespace), logged=self._logs_drops
+            )
             self._size_limits[host.name] = mtu
 
     def _drop_tags(self, host: PlanHost, port: Port) -> None:

@@ -20,10 +20,11 @@ from collections.abc import Iterable
 from contextlib import nullcontext
 
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
+from ..linux.drop_log import LOG_DROP
 from ..linux.error_hints import EGRESS_HOOK, FORWARDING
 from ..linux.matches import IGMP, LAST_HOP, MLD
 from ..linux.namespaces import inside
-from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket
+from ..linux.netlink import NETLINK_NETFILTER, NetlinkSocket, RefusedError
 from ..linux.nft import (
     DROP,
     NFPROTO_NETDEV,
@@ -74,31 +75,48 @@ _KINDS: dict[FrameKind, tuple[Rule, ...]] = {
 }
 
 
-def drop_action(*, unnoticed: bool) -> tuple[Rule, str]:
+def drop_action(*, unnoticed: bool, logged: bool = False) -> tuple[Rule, str]:
     """Return the nftables action that drops a frame at the egress hook, and the kernel feature that the
     action requires.
 
-    If ``unnoticed`` is true, the sender does not get an error for the dropped frame.
+    If ``unnoticed`` is true, the sender does not get an error for the dropped frame. If ``logged`` is true,
+    ``read_drops`` reports the frame.
     """
-    return (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
+    action, needs = (_SILENTLY_DROPPED, FORWARDING) if unnoticed else (_DROPPED, EGRESS_HOOK)
+    return (LOG_DROP, *action) if logged else action, needs
 
 
 def require_silent_drops(namespace: int) -> None:
     """Raise HostRefusedError if the kernel cannot drop a frame without an error for its sender."""
-    table = "silent-drop-test"
+    _try_rule(namespace, _SILENTLY_DROPPED, "hide packet loss from the sender")
+
+
+def can_log_drops(namespace: int) -> bool:
+    """Return whether the kernel can report the frames that a rule drops."""
+    try:
+        _try_rule(namespace, (LOG_DROP,), "log dropped frames")
+    except RefusedError:
+        return False
+    return True
+
+
+def _try_rule(namespace: int, rule: Rule, purpose: str) -> None:
+    table = "rule-test"
     _commit(
         namespace,
         (
             new_table(NFPROTO_NETDEV, table),
             new_chain(NFPROTO_NETDEV, table, _CHAIN),
-            new_rule(NFPROTO_NETDEV, table, _CHAIN, _SILENTLY_DROPPED),
+            new_rule(NFPROTO_NETDEV, table, _CHAIN, rule),
             del_table(NFPROTO_NETDEV, table),
         ),
-        "hide packet loss from the sender",
+        purpose,
     )
 
 
-def drop_oversized(namespace: int, device: str, far_mtu: int, *, owner: NetlinkSocket | None = None) -> None:
+def drop_oversized(
+    namespace: int, device: str, far_mtu: int, *, owner: NetlinkSocket | None = None, logged: bool = False
+) -> None:
     """Silently drop the outgoing UDP packets that exceed the MTU at the far end of an interface's link.
 
     The veth driver would drop these packets too, but it reports the drop to the sender. Like the driver, the
@@ -106,6 +124,7 @@ def drop_oversized(namespace: int, device: str, far_mtu: int, *, owner: NetlinkS
     If ``owner`` is given, only that socket can remove the rule.
     """
     table = f"oversized-{device}"
+    dropped, _ = drop_action(unnoticed=True, logged=logged)
     limit = far_mtu + _ETHERNET_HEADER + _VLAN_TAG
     size = (meta(Meta.NFT_META_LEN), to_network_order(), _compare_number(limit, Cmp.NFT_CMP_GT))
     udp = (meta(Meta.NFT_META_L4PROTO), compare(bytes((socket.IPPROTO_UDP,))))
@@ -113,7 +132,7 @@ def drop_oversized(namespace: int, device: str, far_mtu: int, *, owner: NetlinkS
         *destroy_table(NFPROTO_NETDEV, table),
         new_table(NFPROTO_NETDEV, table, owned=owner is not None),
         new_chain(NFPROTO_NETDEV, table, _CHAIN, Hook.NETDEV_EGRESS, 0, device),
-        new_rule(NFPROTO_NETDEV, table, _CHAIN, (*size, *udp, *_SILENTLY_DROPPED)),
+        new_rule(NFPROTO_NETDEV, table, _CHAIN, (*size, *udp, *dropped)),
     )
     _commit(namespace, messages, f"drop oversized packets on {device}", owner)
 
@@ -169,9 +188,9 @@ class Losses:
     ruleset" on the host does not remove them.
     """
 
-    def __init__(self, namespace: int, device: str, *, unnoticed: bool = False) -> None:
+    def __init__(self, namespace: int, device: str, *, unnoticed: bool = False, logged: bool = False) -> None:
         self._device = device
-        self._lost, self._needs = drop_action(unnoticed=unnoticed)
+        self._lost, self._needs = drop_action(unnoticed=unnoticed, logged=logged)
         self._table = f"losses-{device}"
         self._is_there = False
         with inside(namespace):

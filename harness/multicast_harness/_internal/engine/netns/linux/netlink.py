@@ -116,12 +116,17 @@ def split(data: bytes) -> Iterator[tuple[int, int, int, bytes]]:
 
 
 class NetlinkSocket:
-    """A socket of one netlink family, opened in the calling thread's current namespace."""
+    """A socket of one netlink family, opened in the calling thread's current namespace.
 
-    def __init__(self, family: int = NETLINK_ROUTE) -> None:
+    Without a ``port`` ID, the kernel chooses a random one if the process already has such a socket.
+    """
+
+    def __init__(self, family: int = NETLINK_ROUTE, *, port: int = 0) -> None:
         self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, family)
         self._socket.setsockopt(_SOL_NETLINK, _NETLINK_CAP_ACK, 1)
         self._socket.setsockopt(_SOL_NETLINK, _NETLINK_EXT_ACK, 1)
+        if port:
+            self._socket.bind((port, 0))
         self._sequence = 0
 
     def __enter__(self) -> Self:

@@ -132,7 +132,7 @@ class Devices:
         self._fabric.build()
         for text in self._real.remarks():
             self._emit(Remark(at_s=0.0, text=text))
-        self._cables = ImpairedLinks(self._plan, self._fabric, self._loop)
+        self._cables = ImpairedLinks(self._plan, self._fabric, self._loop, observed=self.runs_user_programs)
         self._neighbours.add_to(tuple(host.name for host in self._plan.hosts))
         factory = DriverFactory(
             plan=self._plan,

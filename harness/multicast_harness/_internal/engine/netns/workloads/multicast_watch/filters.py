@@ -31,6 +31,11 @@ _IPTABLES_CHAINS = frozenset({"PREROUTING", "INPUT", "FORWARD", "OUTPUT", "POSTR
 _RTM_GETROUTE, _RTA_DST, _RTA_SRC, _RTA_IIF = 26, 1, 2, 3
 
 
+def concerns_ip_tables(notification: bytes) -> bool:
+    """Return whether an nftables notification is about the firewall. The lab's links use another family."""
+    return notification[HEADER.size] in _FAMILIES
+
+
 def list_nftables_rules() -> Iterator[tuple[str, str]]:
     """Yield each IP table of nftables as a tool and the input that restores it. Raises LabError."""
     tables: dict[tuple[str, str], set[str]] = {}

@@ -9,8 +9,13 @@ from ipaddress import ip_address
 from multicast_harness._internal.analysis.observations.multicast import FlowSeen
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.net.wire.datagrams import Datagram, DatagramAssembler
+from multicast_harness._internal.net.wire.ipv4 import PROTOCOL_IGMP
+from multicast_harness._internal.net.wire.ipv6 import PROTOCOL_ICMPV6
+from multicast_harness._internal.net.wire.pim import PROTOCOL_PIM
 
 MAX_FLOWS = 4096
+_CONTROL_PROTOCOLS = frozenset({0, PROTOCOL_IGMP, PROTOCOL_ICMPV6, PROTOCOL_PIM})
+"""The protocols that are not counted. MLD starts with a hop-by-hop header, whose number is 0."""
 _GAP_FACTOR = 1.5
 """A gap ends a flow's record if it is this many times as long as the previous gap."""
 _MIN_GAP_NS = 2e8
@@ -53,7 +58,8 @@ class FlowCounter:
     def add(self, at_ns: int, index: int, is_outgoing: bool, packet: bytes) -> None:
         """Count a packet on the interface with the given index."""
         place = index, is_outgoing
-        if (datagram := self._assembler.add(packet, place)) is None:
+        datagram = self._assembler.add(packet, place)
+        if datagram is None or datagram.protocol in _CONTROL_PROTOCOLS:
             return
         key = place, datagram.source, datagram.destination, datagram.protocol, datagram.port, datagram.ttl
         if (flow := self._flows.get(key)) is None:
@@ -63,6 +69,7 @@ class FlowCounter:
             flow = self._flows[key] = _Flow(
                 interface=self._name_interface(index), is_outgoing=is_outgoing, last=datagram, last_ns=at_ns
             )
+        at_ns = max(at_ns, flow.last_ns)
         gap_ns = at_ns - flow.last_ns
         if gap_ns > _GAP_FACTOR * flow.gap_ns and gap_ns > flow.min_gap_ns:
             flow.min_gap_ns *= _MIN_GAP_GROWTH

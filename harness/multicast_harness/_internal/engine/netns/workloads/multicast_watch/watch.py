@@ -16,10 +16,12 @@ from multicast_harness._internal.analysis.observations.model import ProgramExite
 from multicast_harness._internal.analysis.observations.multicast import FiltersSeen, SocketsSeen
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.guest import is_guest_kernel
+from multicast_harness._internal.engine.netns.linux.drop_log import read_drops, subscribe_to_drops
 from multicast_harness._internal.engine.netns.linux.netlink import (
     NETLINK_NETFILTER,
     NetlinkSocket,
     NotificationsLostError,
+    RefusedError,
 )
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import LabError
@@ -29,11 +31,21 @@ from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.net.sockets.packet_ring import PacketRing
 from multicast_harness._internal.plan.types.model import Action, Cast, ExpectProgram, Plan
 from ..traffic import Enter
-from .filters import count_discards, find_unroutable, list_legacy_rules, list_nftables_rules
+from .filters import (
+    concerns_ip_tables,
+    count_discards,
+    find_unroutable,
+    list_legacy_rules,
+    list_nftables_rules,
+)
 from .flows import FlowCounter
 from .sockets import SocketTables
 
 _NFNLGRP_NFTABLES = 7
+_RULES_PORT, _DROPS_PORT = 0x7F000001, 0x7F000002
+"""Netlink port IDs above all process IDs. Random IDs would change the random timers of a seeded lab."""
+_GROUP_MACS = (b"\x01\x00\x5e", b"\x33\x33")
+_ETHERNET_HEADER = 14
 _FIRST_SAMPLE_S = 0.25
 _SAMPLE_BACKOFF = 4
 """The factor by which the interval between samples grows after the start of a program."""
@@ -145,9 +157,13 @@ class _HostWatch:
             self._tables = stack.enter_context(closing(SocketTables()))
             self._ring = stack.enter_context(closing(PacketRing(DATA_TO_GROUPS)))
             self._reports = stack.enter_context(closing(Tap(program=OUTGOING_CONTROL_FRAMES, outgoing=True)))
-            self._rule_changes = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER))
+            self._rule_changes = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER, port=_RULES_PORT))
             self._rule_changes.subscribe(_NFNLGRP_NFTABLES)
+            self._drops = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER, port=_DROPS_PORT))
+            with suppress(RefusedError):  # the flows then lack the frames that the host's own link drops
+                subscribe_to_drops(self._drops)
             for descriptor, callback in (
+                (self._drops.fileno(), self._count_packets),
                 (self._ring.fileno(), self._count_packets),
                 (self._reports.fileno(), self._follow_reports),
                 (self._rule_changes.fileno(), self._follow_rules),
@@ -196,6 +212,12 @@ class _HostWatch:
     def _count_packets(self) -> None:
         for packet in self._ring.packets():
             self.flows.add(*packet)
+        try:
+            for index, frame in read_drops(self._drops):
+                if frame.startswith(_GROUP_MACS):
+                    self.flows.add(time.time_ns(), index, True, frame[_ETHERNET_HEADER:])
+        except NotificationsLostError:
+            self.flows.missed += 1
 
     def _follow_reports(self) -> None:
         """Sample the sockets soon, because a membership report may mean that they have changed."""
@@ -205,7 +227,7 @@ class _HostWatch:
 
     def _follow_rules(self) -> None:
         with suppress(NotificationsLostError):
-            if not self._rule_changes.receive():
+            if not any(map(concerns_ip_tables, self._rule_changes.receive())):
                 return
         self._rules, self._rules_changed_s = None, self._lab.clock.now()
 
