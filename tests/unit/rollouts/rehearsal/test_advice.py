@@ -243,13 +243,13 @@ def test_commands_of_a_doubtful_change_are_printed_only_on_request(site):
         return any("ifreload" in line for line in lines)
 
     lines = list(result.lines())
-    assert not has_commands(result.procedure_lines())
+    assert not has_commands(lines)
     assert result.next_steps[-1].describe() in lines[-2]
     assert lines[-1] == result.verdict
     assert "--no-lab" not in result.verdict
     assert has_commands(result.lines(show_all=True))
     assert result.as_data()["runbook"]["steps"][0]["commands"]
-    assert (verdict(accepted), has_commands(accepted.procedure_lines())) == ("safe", True)
+    assert (verdict(accepted), has_commands(accepted.lines())) == ("safe", True)
 
 
 @pytest.mark.parametrize(

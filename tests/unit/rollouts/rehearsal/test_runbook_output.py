@@ -49,7 +49,7 @@ def test_report_opens_with_the_verdict_and_lists_the_steps_before_any_command(of
 
 @pytest.mark.parametrize(("is_saved", "limit"), [(False, 60), (True, 30)])
 def test_short_report_has_the_steps_the_harm_and_the_doubts_but_no_command(offered, is_saved, limit):
-    lines = list(offered.lines(is_saved=is_saved))
+    lines = list(offered.short_lines(is_saved=is_saved))
     text = "\n".join(lines)
 
     assert len(lines) <= limit
@@ -103,7 +103,7 @@ def test_chart_shows_a_repaired_need_as_broken_until_the_nodes_have_quorum(offer
 
 
 def test_text_and_page_state_that_the_commands_were_not_run(offered):
-    assert COMMANDS_NOT_RUN in offered.lines(show_all=True)
+    assert COMMANDS_NOT_RUN in offered.lines()
     assert format_page(offered).count(COMMANDS_NOT_RUN) == 1
 
 

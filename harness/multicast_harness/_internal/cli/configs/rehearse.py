@@ -166,11 +166,8 @@ def command(
         """Print and write a result. An incomplete one also replaces the reports of an earlier run."""
         progress.clear()
         warn_of_unused_acceptances(result.unmatched, result.end_state.unmatched_losses)
-        if wants_json:
-            click.echo(json.dumps(result.as_data(), indent=2))
-        else:
-            is_saved = bool(html or markdown or (steps_folder and is_complete and result.safe_runbook))
-            click.echo("\n".join(result.lines(show_all=show_all, width=terminal_width(), is_saved=is_saved)))
+        is_saved = bool(html or markdown or (steps_folder and is_complete and result.safe_runbook))
+        click.echo(_format_report(result, wants_json=wants_json, show_all=show_all, is_saved=is_saved))
         with _runbook_on_error(result, is_printed=wants_json or show_all):
             for file in reports:
                 file.write(result)
@@ -250,3 +247,11 @@ def _write_steps(result: Rehearsal, folder: Path) -> None:
         )
     else:
         result.write_steps(folder)
+
+
+def _format_report(result: Rehearsal, *, wants_json: bool, show_all: bool, is_saved: bool) -> str:
+    if wants_json:
+        return json.dumps(result.as_data(), indent=2)
+    if show_all:
+        return "\n".join(result.lines(show_all=True, width=terminal_width()))
+    return "\n".join(result.short_lines(width=terminal_width(), is_saved=is_saved))

@@ -365,22 +365,24 @@ class Rehearsal:
             for step in runbook.steps:
                 yield f"  {step.number}. {step.title}"
 
-    def lines(
-        self, *, show_all: bool = False, width: int | None = None, is_saved: bool = False
-    ) -> Iterator[str]:
+    def lines(self, *, show_all: bool = False, width: int | None = None) -> Iterator[str]:
         """Yield the text report, which begins and ends with the verdict. Only prose is wrapped at ``width``.
 
-        A part of a runbook is not safe to use, so the commands appear only with ``show_all``. Otherwise, the
-        needs and the assumptions are omitted too if the report ``is_saved`` in a file.
+        If doubts remain, the commands appear only with ``show_all``.
         """
-        verdict = self.verdict if show_all else self.headline
-        findings = self._finding_lines(show_all=show_all, is_brief=is_saved and not show_all)
-        yield from wrap_lines((verdict, *findings), width)
-        if show_all:
-            yield from self.procedure_lines(show_all=True, width=width)
-        elif self.safe_runbook and self.safe_runbook.steps and not is_saved:
+        yield from wrap_lines((self.verdict, *self._finding_lines(show_all=show_all)), width)
+        yield from self.procedure_lines(show_all=show_all, width=width)
+        yield from wrap_lines(("", *self._next_step_lines(show_all=show_all), self.verdict), width)
+
+    def short_lines(self, *, width: int | None = None, is_saved: bool = False) -> Iterator[str]:
+        """Yield a report that fits on one screen. It has no commands, because a part of a runbook is unsafe.
+
+        The needs and the assumptions are omitted too if the full report ``is_saved`` in a file.
+        """
+        yield from wrap_lines((self.headline, *self._finding_lines(show_all=False, is_brief=is_saved)), width)
+        if self.safe_runbook and self.safe_runbook.steps and not is_saved:
             yield from wrap_lines(("", _RUNBOOK_HINT), width)
-        yield from wrap_lines(("", *self._next_step_lines(show_all=show_all), verdict), width)
+        yield from wrap_lines(("", *self._next_step_lines(show_all=False), self.headline), width)
 
     def procedure_lines(self, *, show_all: bool = False, width: int | None = None) -> Iterator[str]:
         """Yield the part of the text report that has the commands."""
