@@ -22,7 +22,7 @@ from multicast_harness._internal.rollouts.boot_check.measurement import BootMeas
 from multicast_harness._internal.rollouts.boot_check.scenario import BootScenario
 from multicast_harness._internal.rollouts.rehearsal.page import format_page
 
-from support.changes.booted_changes import FIX, RULES, write_cluster
+from support.changes.booted_changes import CLOSED, FIX, RULES, write_cluster
 from support.scenarios.booted_sites import corosync_conf
 from support.scenarios.system_image import SYSTEM_IMAGE
 
@@ -124,9 +124,9 @@ def test_fault_after_the_reboot_fails(tmp_path, lab, function, measured):
         ({}, {"errors": {1: "/etc/rc.local: 2: failed", 2: "/etc/rc.local: 3: failed"}}, "boot-error"),
         ({}, {"lost": (scripts.DENIES,)}, "host-setting"),
         ({}, {"lost": (ROUTE,)}, "host-setting"),
-        ({}, {"broken": (BootStage.RELOADED,)}, "unknown-effect"),
-        ({"etc/pve/firewall/cluster.fw": "[OPTIONS]\nenable: 1\n"}, {}, "image"),
-        ({"etc/ferm/ferm.conf": "chain INPUT policy DROP;\n"}, {}, "image"),
+        ({RULES: CLOSED.replace("-p tcp ", "")}, {"broken": (BootStage.RELOADED,)}, "unknown-effect"),
+        ({"etc/pve/firewall/cluster.fw": "[OPTIONS]\nenable: 1\npolicy_in: ACCEPT\n"}, {}, "image"),
+        ({"etc/ferm/ferm.conf": "chain INPUT policy DROP;\n", "etc/rc.local": None}, {}, "image"),
         ({"etc/rc.local": FIX + "login <hidden>\n"}, {}, "boot-setting"),
         ({"etc/modprobe.d/bond.conf": "options bonding mode=0\n"}, {}, "boot-setting"),
         ({"etc/systemd/system/late.timer": "[Timer]\nOnBootSec=1h\n"}, {}, "boot-setting"),
@@ -148,6 +148,11 @@ def test_start_that_contradicts_the_stated_condition_is_unverified(tmp_path):
     report = check_change(old, new, multicast="works", **BOOT)
     assert report.exit_code is ExitCode.UNVERIFIED
     assert AssumptionCode.START_MISMATCH in {doubt.code for doubt in report.unverified}
+
+
+def test_lab_without_the_predicted_fault_does_not_confirm_a_fix(tmp_path, lab):
+    lab.broken = ()
+    assert check_change(*write(tmp_path), **BOOT).exit_code is not ExitCode.PASSED
 
 
 @pytest.mark.usefixtures("lab")

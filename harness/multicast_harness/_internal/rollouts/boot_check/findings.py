@@ -10,6 +10,7 @@ from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.change_check.blame import Culprit
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.comparison import NetworkComparison
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootResult, BootStage
 from multicast_harness._internal.changes.change_check.line_diff import (
     BootDoubt,
@@ -28,6 +29,7 @@ from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.scripts.boot_software import is_in_known_folder
 from ..rehearsal.coverage import without_applied
 from ..rehearsal.host_links import host_table
+from ..rehearsal.network import uses_multicast
 from ..rehearsal.token_limits import PACED_TOKEN
 from . import scripts
 from .gaps import is_limit_of_lab
@@ -39,6 +41,12 @@ _UNEVALUATED = (
     AssumptionCode.FIREWALL_NOT_PARSED,
     AssumptionCode.FIREWALL_RULE,
     AssumptionCode.RULES_NOT_LOADED,
+)
+_UNKNOWN_SWITCH = Unverified(
+    file="",
+    reason="the hosts have booted on a stand-in for the switch, which may snoop differently",
+    code=AssumptionCode.GENERIC_SWITCH,
+    remedy="add the configuration of the switch",
 )
 _MEMBERSHIPS = "memberships"
 """The need that a ring meets if it still works after the multicast timers."""
@@ -52,18 +60,13 @@ def with_measurements(
     scenario, tested = measurement.scenario, _tested_files(measurement)
     unapplied = without_applied(result, sites, (scenario.old, scenario.new)).unverified
     settled = {doubt for doubt in result.unverified if _is_settled(doubt, tested, unapplied)}
-    unknown = [
-        change.latest.place for change in result.needs.changes if change.latest.health is Health.UNKNOWN
-    ]
-    has_unknown_rule = any(place and place[0] in tested for place in unknown)
-    has_rate_limit = any(
-        rules and rules.has_rate_limit for rules in map(scenario.new.firewall, scenario.disks)
-    )
-    is_limited = lacks_software or (
-        has_rate_limit and any(change.is_worse for change in result.needs.changes)
-    )
+    summary = _conclusive_summary(measurement, settled)
     # If the model has evaluated all files, its fault stands, because it covers the worst timing and load.
-    overrules = bool(settled or has_unknown_rule) and not is_limited
+    unknown = [need.latest.place for need in result.needs.changes if need.latest.health is Health.UNKNOWN]
+    knows_more = bool(settled or summary.unmodelled) or any(place[0] in tested for place in unknown if place)
+    overrules = knows_more and not (
+        lacks_software or _may_miss_fault(result.needs.changes, measurement, settled)
+    )
     changes = [_revise_need(change, measurement, overrules=overrules) for change in result.needs.changes]
     outdated = {str(old) for old, new in zip(result.needs.changes, changes, strict=True) if old is not new}
     unverified = [
@@ -72,12 +75,14 @@ def with_measurements(
     findings = [*_error_findings(measurement), *_state_findings(measurement), *_reload_doubts(measurement)]
     rejections = [finding for finding in findings if isinstance(finding, Rejection)]
     unverified += [finding for finding in findings if isinstance(finding, Unverified)]
+    if summary.unmodelled and uses_multicast(scenario.new) and not scenario.new.switches:
+        unverified.append(_UNKNOWN_SWITCH)
     needs = replace(result.needs, changes=tuple(changes))
     comparisons = result.comparisons
     if overrules:
         needs = replace(needs, cause="", advice="", fenced=() if needs.keeps_quorum else needs.fenced)
-        if not scenario.changes_switches:
-            comparisons = tuple(each for each in comparisons if not each.network.is_cluster)
+        if scenario.new.switches and not scenario.changes_switches:
+            comparisons = tuple(each for each in comparisons if not _is_measured(each))
     assumptions = list(_assumptions(measurement))
     for entry in result.assumptions:
         is_settled = entry.code in _UNEVALUATED and entry.file in tested
@@ -90,19 +95,48 @@ def with_measurements(
         rejections=(*rejections[:1], *result.rejections),
         unverified=tuple(unverified),
         assumptions=tuple(dict.fromkeys(assumptions)),
-        boot=_conclusive_summary(measurement, settled),
+        boot=summary,
     )
 
 
+def _may_miss_fault(
+    changes: Sequence[NeedChange], measurement: BootMeasurement, settled: Collection[Unverified]
+) -> bool:
+    """Return whether the lab may lack a predicted fault for another reason than the files that it has run."""
+    scenario, faults = measurement.scenario, measurement.summary.faults[BootStage.OLD]
+    lacks_old_fault = any(
+        need.before and need.before.is_outage and need.before.name not in faults
+        for need in changes
+        if need.is_faulty and need.latest.name in measurement.summary.measured
+    )
+    if any(rules and rules.has_rate_limit for rules in map(scenario.new.firewall, scenario.disks)):
+        return lacks_old_fault or any(need.is_worse and need.is_faulty for need in changes)
+    old_doubts = {doubt.file for doubt in settled if doubt.change != "added"}
+    for disks in scenario.disks.values():
+        for path, file in disks.files():
+            if path in disks.old and (file.name in old_doubts or file.is_executable):
+                return False  # This file may already remove the fault in OLD.
+    return lacks_old_fault
+
+
+def _is_measured(comparison: NetworkComparison) -> bool:
+    """Return whether the run replaces a simulation. It does not include the restart of a switch."""
+    steady, *_ = comparison.differences
+    return comparison.network.is_cluster and bool(steady.planned.losses)
+
+
 def _conclusive_summary(measurement: BootMeasurement, settled: Collection[Unverified]) -> BootResult:
-    changed: set[str] = set()
+    doubted, unmodelled = {doubt.file for doubt in settled}, set()
     for disks in measurement.scenario.disks.values():
-        changed.update(file.name for path, file in disks.files() if file.name and path in disks.changed)
+        for path, file in disks.files():
+            is_script = file.is_executable and file.content.startswith(b"#!")  # Its mode may be the change.
+            if file.name and path in disks.changed and (file.name in doubted or is_script):
+                unmodelled.add(file.name)
     return replace(
         measurement.summary,
         is_conclusive=True,
         settled=frozenset((doubt.file, doubt.line) for doubt in settled if doubt.file),
-        unmodelled=tuple(sorted(changed.intersection(doubt.file for doubt in settled))),
+        unmodelled=tuple(sorted(unmodelled)),
     )
 
 

@@ -6,15 +6,18 @@ import math
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.acceptance import Acceptance, is_accepted
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
-from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, Unverified
+from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, UnparsedFile, Unverified
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
-from multicast_harness._internal.changes.needs.lost_multicast import with_lost_multicast
+from multicast_harness._internal.changes.needs.lost_multicast import (
+    with_lost_multicast,
+    with_snooping_stand_in,
+)
 from multicast_harness._internal.engine.images.preparation import prepare
 from multicast_harness._internal.errors import LabError, RuleRejectedError, ScenarioError
 from multicast_harness._internal.image_sources import ImageSource, SourceKind, parse_source
@@ -72,6 +75,7 @@ class BootCheck:
         if result.needs is None:
             return _not_booted(result, "the input has no valid cluster configuration")
         states = with_lost_multicast(Cablings(sites, None, (), ()).versions.states, old)
+        states = with_snooping_stand_in(states, old)
         disks = read_disks(sites, states)
         if obstacle := next(gaps.obstacles(states, disks), ""):
             return _not_booted(result, obstacle)
@@ -89,7 +93,8 @@ class BootCheck:
             lacks_software = any(gap.code is AssumptionCode.IMAGE and gap.file for gap in found)
             result = with_measurements(result, measurement, sites, lacks_software=lacks_software)
         else:
-            result = replace(result, boot=measurement.summary)
+            doubts = [_as_possible_fix(doubt, found) for doubt in result.unverified]
+            result = replace(result, unverified=tuple(doubts), boot=measurement.summary)
         if self.destination is not None:
             limits = [gap.reason for gap in found] + [rejection.reason for rejection in result.rejections]
             notes = tuple(save_test(self.destination, measurement, limits))
@@ -109,6 +114,14 @@ class BootCheck:
             write_output_folder(folder, files, option="TMPDIR")
             history, _ = runs.wait(runs.submit(scenario, lambda: scenario.sections(str(folder))))
         return BootMeasurement(scenario, history)
+
+
+def _as_possible_fix(doubt: Unverified, found: Sequence[Unverified]) -> Unverified:
+    """Mark a file that neither the model nor the lab has applied, because it may remove a predicted fault."""
+    has_gap = bool(doubt.file) and any(gap.file == doubt.file for gap in found)
+    if has_gap and type(doubt) in {Unverified, UnparsedFile}:
+        return BootDoubt(**asdict(doubt), may_repair=True)
+    return doubt
 
 
 def _with_doubts(result: CheckResult, doubts: Sequence[Unverified]) -> CheckResult:

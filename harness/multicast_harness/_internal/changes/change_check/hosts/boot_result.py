@@ -44,7 +44,7 @@ class BootResult:
     settled: frozenset[tuple[str, int]] = frozenset()
     """The file and the line of each doubt that the boot has settled."""
     unmodelled: tuple[str, ...] = ()
-    """The changed files among them."""
+    """The changed files whose effect only the boot has shown."""
 
     def _fails_only_in(self, stage: BootStage) -> bool:
         return bool(self.faults[stage].keys() - self.faults[BootStage.REBOOTED].keys())
