@@ -102,11 +102,9 @@ def main() -> None:
         folder = Path(name)
         save_example("README.md", 0, folder / "mine.scenario.yaml")
         save_example("docs/guides/explain.md", 0, folder / "failing.scenario.yaml")
-        save_example("docs/guides/tutorial.md", 1, folder / "complaint.scenario.yaml")
+        save_example("docs/guides/tutorial.md", 1, folder / "site.scenario.yaml")
         mcast(folder, "draw", "mine.scenario.yaml", "-o", str(IMAGES / "first-scenario.svg"))
-        mcast(
-            folder, "draw", "complaint.scenario.yaml::querier-on-router", "-o", str(IMAGES / "tutorial.svg")
-        )
+        mcast(folder, "draw", "site.scenario.yaml::vlan-missing", "-o", str(IMAGES / "tutorial.svg"))
         failing = "failing.scenario.yaml::as-shipped"
         mcast(folder, "run", "--backend", "model", failing, expected=ExitCode.FAILED)
         run_folder = folder / ".harness" / "failing-as-shipped-model-1"

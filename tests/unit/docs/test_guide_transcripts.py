@@ -13,7 +13,6 @@ from support.processes.transcripts import follow, matches, save_files
 
 pytestmark = pytest.mark.usefixtures("warm_python")
 
-TUTORIAL = "docs/guides/tutorial.md"
 SUPPORT_REQUEST = Path(__file__).parents[1] / "ingest/outputs/samples/mail.txt"
 EXIT_CODES = {
     "README.md": [0, 1, 1],
@@ -25,7 +24,7 @@ EXIT_CODES = {
     "docs/guides/past-incidents.md": [1],
     "docs/guides/tickets.md": [1],
     "docs/guides/timelines.md": [0],
-    TUTORIAL: [0, 0],
+    "docs/guides/tutorial.md": [1, 0, 7, 0, 0],
 }
 
 
@@ -33,7 +32,6 @@ EXIT_CODES = {
 @pytest.mark.parametrize("page", EXIT_CODES)
 def test_transcripts_match_output(page, tmp_path):
     save_files("README.md", tmp_path)
-    save_files(TUTORIAL, tmp_path)
     assert follow(page, tmp_path, with_labs=False) == EXIT_CODES[page]
 
 
