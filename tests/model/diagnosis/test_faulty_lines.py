@@ -10,7 +10,14 @@ from multicast_harness._internal.diagnosis.topics.firewall.cited_rules import ci
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.site.patches import apply_hunks
 
-from support.sites.collected_sites import INTERFACES, NODES, corosync_conf, interfaces_file, write_site
+from support.sites.collected_sites import (
+    INTERFACES,
+    NODES,
+    corosync_conf,
+    interfaces_file,
+    listings,
+    write_site,
+)
 from support.sites.recorded_documents import nft
 from support.sites.recorded_interfaces import link
 
@@ -130,3 +137,12 @@ def test_unresolved_ring_name_gets_the_entry_of_the_peers(tmp_path, entry, messa
         overrides[3]["corosync-quorumtool -s"] = "Cannot initialize CMAP service\n"
     case = diagnose_case(write_site(tmp_path, SPLIT, overrides), within_s=0, lab=False)
     assert changed_lines(saved_patches(case.change)) == lines
+
+
+def test_wrong_prefix_length_is_corrected_in_its_line(tmp_path):
+    texts = {
+        command: text.replace('"prefixlen": 24', '"prefixlen": 32') for command, text in listings(3).items()
+    }
+    texts[INTERFACES] = interfaces_file(3).replace("10.0.0.3/24", "10.0.0.3/32")
+    lines = changed_lines(saved_patches(diagnose(tmp_path, texts).change))
+    assert lines == ("- address 10.0.0.3/32", "+ address 10.0.0.3/24")

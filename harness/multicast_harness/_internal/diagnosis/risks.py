@@ -25,6 +25,7 @@ from ..facts.text import format_duration
 from ..facts.traffic import RunningDaemons
 from .cause_types import Cause, Evidence
 from .fact_index import FactIndex
+from .incidents.context import find_activities
 from .incidents.current_state import collection_time, is_whole_now
 from .ranking import cited_facts
 from .review.health import shows_all_members
@@ -117,14 +118,13 @@ def _needs_memberships(path: ClusterPath, case: FactIndex) -> bool:
 
 
 def _was_reconfigured(path: ClusterPath, case: FactIndex) -> bool:
-    """Return whether a host has reloaded its network too recently for the memberships to have expired."""
+    """Return whether any host has reloaded its network too recently for the memberships to have expired."""
     interfaces = {"", *(layer.name for layer in path.stack)}
     since_s = (collection_time(case.timeline, case.facts) or 0.0) - 2 * _membership_interval_s(case)
-    for log in case.log_contexts:
-        for event in log.activities if case.may_be_same_host(log.host, path.host.name) else ():
-            is_start = event.kind is EventKind.NETWORK_STARTED and event.interface in interfaces
-            if is_start and (event.last_s or event.time_s or since_s) >= since_s:
-                return True
+    for event in case.derived(find_activities):
+        is_start = event.kind is EventKind.NETWORK_STARTED and event.interface in interfaces
+        if is_start and (event.time_s or 0.0) >= since_s:
+            return True
     return False
 
 

@@ -139,7 +139,7 @@ def find_wrong_prefixes(case: FactIndex) -> Iterator[Graded]:
             continue
         name, right = path.stack[0].name, f"{own.ip}/{usual.network.prefixlen}"
         text = f"{path.host.label} has {own} on {name}, but its peers are in {usual.network}"
-        change = "ip address del {} dev {} && ip address add {} dev {}"
+        delete, add = "ip address del {} dev {}", "ip address add {} dev {}"
         yield (
             by_health(_worst(outside)),
             RuleFinding(
@@ -149,8 +149,8 @@ def find_wrong_prefixes(case: FactIndex) -> Iterator[Graded]:
                 title=text,
                 at=f"on {path.host.label}",
                 remedy=f"change the address of {name} on {path.host.label} to {right}",
-                commands=(shell(change, own, name, right, name),),
-                undo=(shell(change, right, name, own, name),),
+                commands=(shell(delete, own, name), shell(add, right, name)),
+                undo=(shell(delete, right, name), shell(add, own, name)),
             ),
         )
 
