@@ -82,7 +82,7 @@ FAULTS = {
         *(
             "address-missing",
             "eth2",
-            "ip address del 10.78.0.2/32 dev eth2 && ip address add 10.78.0.2/24 dev eth2",
+            "ip address del 10.78.0.2/32 dev eth2; ip address add 10.78.0.2/24 dev eth2",
         ),
         *(cut("1"), link("eth2", addresses=("10.78.0.2/32",))),
     ),

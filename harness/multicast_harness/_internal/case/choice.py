@@ -82,7 +82,7 @@ def choose_fix(
     selection = _as_verified_proposal(selection, diagnosed, ranking)
     completed = _with_blocked_needs(selection, ranking)
     fix = _describe(completed, selection.parts, causes, ranking)
-    translations = remaining_translations(fix.change, causes, reading.facts, ranking.site)
+    translations = remaining_translations(fix.change, reading, ranking.site)
     fix = replace(fix, remaining=(*fix.remaining, *translations))
     if for_first and for_first[0].fix.is_verified and not fix.is_verified:
         fix = _with_manual_alternative(fix, for_first[0], ranking)

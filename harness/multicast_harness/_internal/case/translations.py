@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from ..changes.planned.description import saved_patches
 from ..changes.planned.files import PlannedFiles
 from ..changes.planned.firewalls import locate_rule
-from ..diagnosis.cause_types import Cause
-from ..diagnosis.fact_index import FactIndex
 from ..diagnosis.topics.firewall.cited_rules import cited_rules
 from ..facts.names import join_names
 from ..ingest.load import Site
@@ -16,21 +12,24 @@ from ..net.protocols.firewall.rules import Effect
 from ..site.changes import SiteChange
 from ..site.patches import apply_hunks
 from ..terminal import replace_unprintable
+from .reading import Reading
+from .recommendation import causes_to_fix
 
+_REJECTED = "address-rejected"
 _ADVICE = "still translates all other traffic that it matches; restrict it to the intended sources and uplink"
 
 
-def remaining_translations(
-    change: SiteChange, causes: Sequence[Cause], facts: FactIndex, site: Site
-) -> list[str]:
-    """Describe the source NAT rules among some causes, except for those that a change removes from a file."""
+def remaining_translations(change: SiteChange, reading: Reading, site: Site) -> list[str]:
+    """Describe the source NAT rules that cause a fault, unless a change removes them from a file."""
+    # The replica's causes omit a node whose rule has no further effect, whereas the checks cite every node.
+    causes = [*causes_to_fix(reading), *(cause for cause in reading.faults if cause.key == _REJECTED)]
     before, after = PlannedFiles(site), PlannedFiles(site)
     for patch in saved_patches(change):
         for member in before.members:
             if member.name == patch.file:
                 after.update(member, apply_hunks(member.text(), patch.hunks), patch.device)
     hosts_by_origin: dict[str, list[str]] = {}
-    for host, chain, rule in cited_rules(facts, causes):
+    for host, chain, rule in cited_rules(reading.facts, causes):
         if rule.effect is not Effect.TRANSLATES or chain.hook != "postrouting" or not host:
             continue
         place = locate_rule(before, host, chain.name, rule)
