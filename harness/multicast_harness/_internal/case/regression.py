@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from ..diagnosis.ranking import DAEMON_EXITS
 from ..errors import ExitCode, HarnessError
@@ -102,11 +102,11 @@ def format_scenario(sections: Section) -> str:
     return f"{MARK}\n{dump_scenario(main | last)}"
 
 
-def fixed_causes(fix: ChosenFix) -> str:
+def fixed_causes(fix: ChosenFix, superseded: Collection[str] = ()) -> str:
     """Return the titles of the causes that a fix removes, or an empty string unless there are several."""
     titles: dict[str, None] = {}
     for part in fix.parts:
-        titles.update(dict.fromkeys(cause.title for cause in part.causes))
+        titles.update(dict.fromkeys(cause.title for cause in part.causes if cause.title not in superseded))
     return "; in addition, ".join(titles) if len(titles) > 1 else ""
 
 

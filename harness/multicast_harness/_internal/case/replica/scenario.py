@@ -93,7 +93,9 @@ class ReplicaScenario:
             sections = _cluster(daemon.fault, whole_fix, about_fix, replica)
         else:
             sections = _stream(self._investigation, about_fix, self.changes, replica)
-        sections["scenario"] = f"Regression test: {fixed_causes(fix) or self._report.causes[0].title}"
+        causes = self._report.causes
+        superseded = [cause.title for cause in causes if cause.certainty != "probable"]
+        sections["scenario"] = f"Regression test: {fixed_causes(fix, superseded) or causes[0].title}"
         sections["source"] = "mcast diagnose; the fault was found in a replica"
         return sections
 

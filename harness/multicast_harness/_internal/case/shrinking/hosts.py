@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from copy import deepcopy
 from dataclasses import replace
+from pathlib import Path
 
 from multicast_harness._internal.replica.cluster_scenario import CLUSTER
 from multicast_harness._internal.replica.investigation import Investigation
@@ -19,6 +20,8 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
 from multicast_harness._internal.replica.kernel_state.model import HostChange
 from multicast_harness._internal.replica.reduction import plain_steps, reduce_replica
 from multicast_harness._internal.replica.site_replica import SiteReplica, plan_of
+from multicast_harness._internal.scenario.cluster_config.cmap import flatten
+from multicast_harness._internal.scenario.cluster_config.sections import parse
 from multicast_harness._internal.testing.scenario_data import Section
 from multicast_harness._internal.testing.trial import OnProgress
 from ..forecast import cluster_of
@@ -95,8 +98,11 @@ def _reduce_files(sections: Section) -> None:
         return
     if not cluster.configurations or not all(COROSYNC in files for files in file_sets):
         return
+    texts: dict[frozenset[tuple[str, str]], str] = {}
     for files in file_sets:
-        files[COROSYNC] = without_lab_settings(files[COROSYNC])
+        # A corrected file can have the settings of its peers in another order.
+        text = without_lab_settings(files[COROSYNC])
+        files[COROSYNC] = texts.setdefault(_corosync_settings(text), text)
         hosts = files.pop(HOSTS, "")
         if names := link_names(files[COROSYNC]):
             files[HOSTS] = "".join(_host_entries(hosts, names))
@@ -115,6 +121,11 @@ def _reduce_files(sections: Section) -> None:
             sections["network"]["nodes"][name]["linux"]["state"].append("shared-files")
 
 
+def _corosync_settings(text: str) -> frozenset[tuple[str, str]]:
+    settings = flatten(parse(text, Path(COROSYNC), []))
+    return frozenset((key, entry.value) for key, entry in settings.items())
+
+
 def _host_entries(hosts: str, names: Sequence[str]) -> Iterator[str]:
     """Yield the lines of a hosts file that resolves some names like another one."""
     for name in names:
@@ -122,18 +133,24 @@ def _host_entries(hosts: str, names: Sequence[str]) -> Iterator[str]:
             yield f"{address} {name}\n"
 
 
+def _command_words(sections: Section, node: str) -> set[str]:
+    """Return the words of a node's commands. The name of a sysctl counts as several words."""
+    initial = sections["network"]["nodes"][node].get("linux", {})
+    states = [sections["linux_states"][name] for name in initial.get("state", ())]
+    steps = [step for step in linux_steps(sections) if step.get("node", node) == node]
+    words: set[str] = set()
+    for section in (initial, *states, *steps):
+        for command in section.get("commands", ()):
+            words.update(str(command).replace(".", " ").split())
+    return words
+
+
 def _remove_unused_adapters(sections: Section) -> None:
     """Remove the adapters without an address that no command names, and the switches that only they used."""
-    network, states = sections["network"], sections["linux_states"]
+    network = sections["network"]
     vacated, occupied = set(), set()
     for name, node in network["nodes"].items():
-        steps = [step for step in linux_steps(sections) if step.get("node", name) == name]
-        users = [node.get("linux", {}), *steps]
-        users += [states[state] for state in users[0].get("state", ())]
-        words: set[str] = set()
-        for user in users:
-            for command in user.get("commands", ()):
-                words.update(str(command).replace(".", " ").split())
+        words = _command_words(sections, name)
         for adapter, nic in list(node["nics"].items()):
             switch = nic["on"].partition(":")[0]
             if adapter in words or set(nic) != {"on"} or len(node["nics"]) == 1:
