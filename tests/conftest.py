@@ -21,6 +21,7 @@ from pathlib import Path
 
 import pytest
 from hypothesis import settings
+from hypothesis.internal.conjecture import providers
 from multicast_harness._internal import caches
 from multicast_harness._internal.cli.shared import heartbeat, progress
 from multicast_harness._internal.engine.common.priority import can_raise_priority
@@ -34,6 +35,9 @@ from tests.skip_summary import write_skip_summary
 
 settings.register_profile("busy", deadline=None, derandomize=True)
 settings.load_profile("busy")
+# Hypothesis would parse every imported module for constants, and has no setting against that. It takes each
+# worker many seconds, and makes the examples of a seeded test depend on the tests that have run before it.
+providers.is_local_module_file = lambda _: False
 
 # What a script starts in the background ignores SIGINT, and so would every program that a test interrupts.
 signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -97,7 +97,8 @@ def test_only_unicast_after_a_relevant_step_lists_the_assumption(tmp_path, steps
 
     assert causes(plan, "model") == [expected, [], []]
     assert causes(plan, "netns", is_recorded=False) == [expected, [], []]
-    assert causes(plan, "netns") == [[], [], []]
+    timers = ["neighbour-timers"] if expected == ["one-way-loss"] else []
+    assert causes(plan, "netns") == [timers, [], []]
 
 
 @pytest.mark.parametrize(("until", "expected"), [("26s", []), ("29s", ["path-change"])])

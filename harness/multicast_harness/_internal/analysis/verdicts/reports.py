@@ -93,7 +93,8 @@ def evaluate_report(history: History, expectation: ExpectReport, slack_s: float 
     if first is not None and traceable and all(failure.is_duplicate for failure in traceable):
         from .causes import explain_duplicates  # noqa: PLC0415  only needed for failures
 
-        first, cause = None, explain_duplicates(history, first.pair, traceable[0].report.heard.last_s or 0.0)
+        cause = explain_duplicates(history, first.pair, traceable[0].report.heard.last_s or 0.0)
+        first = None
     return Finding(
         status=Status.FAILED if wrong or statuses else Status.PASSED,
         expected=expected,
