@@ -20,10 +20,12 @@ _STEP = re.compile(
 _NEEDS_LAB = re.compile(r"mcast (run|fix|judge|rehearse) |pytest (?!.*--harness-backend model)")
 _DURATION = re.compile(r" in [\d.]+ ?m?s\b( \(\d+:\d\d:\d\d\))?")
 _RETRY_NOTE = re.compile(r"^ *note: retried .*\n", re.MULTILINE)
+_PYTEST_RETRY_SECTION = re.compile(r"^=+ scenarios =+\n(?:.*retr(?:y|ie).*\n)+", re.MULTILINE)
 
 
 def matches(shown: str, printed: str) -> bool:
     """Return whether the output of a command agrees with its transcript, apart from durations and retries."""
+    printed = _PYTEST_RETRY_SECTION.sub("", printed)
     printed, retries = _RETRY_NOTE.subn("", printed)
     printed = printed.replace("[virtual seed=", "[netns seed=", retries)
     pattern = ""

@@ -23,7 +23,6 @@ EXIT_CODES = {
     "docs/guides/fault-search.md": [1],
     "docs/guides/past-incidents.md": [1],
     "docs/guides/tickets.md": [1],
-    "docs/guides/timelines.md": [0],
     "docs/guides/tutorial.md": [1, 0, 7, 0, 0],
 }
 

@@ -143,7 +143,7 @@ def describe_way_back(runbook: Runbook) -> str:
     text = "Undo the steps in reverse order, beginning with the last one that you started."
     if runbook.save:
         text += " If you have saved a switch's configuration, save it again afterwards."
-    return f"{text} This order was not rehearsed; --rollback rehearses the way back."
+    return f"{text} This order was not rehearsed; --each-rollback rehearses the way back."
 
 
 def _block_lines(
