@@ -20,7 +20,7 @@ _STEP = re.compile(
 _NEEDS_LAB = re.compile(r"mcast (run|fix|judge|rehearse) |pytest (?!.*--harness-backend model)")
 _DURATION = re.compile(r" in [\d.]+ ?m?s\b( \(\d+:\d\d:\d\d\))?")
 _RETRY_NOTE = re.compile(r"^ *note: retried .*\n", re.MULTILINE)
-_PYTEST_RETRY_SECTION = re.compile(r"^=+ scenarios =+\n(?:.*retr(?:y|ie).*\n)+", re.MULTILINE)
+_PYTEST_RETRY_SECTION = re.compile(r"^=+ scenarios =+\n(?:.*\n)*?\d+ retr\w+ in total\n", re.MULTILINE)
 
 
 def matches(shown: str, printed: str) -> bool:

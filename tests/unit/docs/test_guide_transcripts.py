@@ -52,6 +52,8 @@ def test_diagnosing_guide_produces_a_report_and_a_scenario(tmp_path):
     [
         ("PASSED in 20 ms\na\nb\nend\n", True),
         ("PASSED in 1 s\nend\n", True),
+        ("PASSED in 1 s\nend\n== scenarios ==\na note\n1 retry in total\n", True),
+        ("PASSED in 1 s\nend\n== scenarios ==\na note\n", False),
         ("FAILED in 1 s\nend\n", False),
         ("PASSED in 1 s\n", False),
         ("PASSED in 1 s\nend\nmore\n", False),
