@@ -39,13 +39,14 @@ from support.scenarios.bundled import PLANS
 MIN_LOST = 4
 TARGET = 0.9
 OPERATIONS = {ActionKind.JOIN: ProgramOperation.START, ActionKind.LEAVE: ProgramOperation.KILL}
-DETAILS = re.compile(r"[\d.]+ s\b|the start| \(VLAN \d+\)|\.\d+(?=\))| \[\d+:\d+\]|iptables -P |:| -m udp")
-NO_QUERIER = re.compile(r"(No switch, router or host in the network runs|The scenario defines no) .*?\. ")
+DETAILS = re.compile(r"[\d.]+ s\b|the start| \(VLAN \d+\)| \[\d+:\d+\]|iptables -P |:| -m udp")
+VLAN_OR_INTERFACE = re.compile(r"\b([a-z][\w-]*)\.\w+")
+NO_QUERIER = re.compile(r"(No switch, router or host in the network runs|The scenario defines no) [^.]*")
 
 
 def normalise(cause: str) -> str:
     """Remove times, counters and differences in notation. A lab words a missing querier more cautiously."""
-    return NO_QUERIER.sub("No querier. ", DETAILS.sub("", cause))
+    return NO_QUERIER.sub("No querier", DETAILS.sub("", VLAN_OR_INTERFACE.sub(r"\1", cause)))
 
 
 def find_stream_loss(plan: Plan) -> tuple[PlanStream, Explanation] | None:
@@ -133,7 +134,7 @@ def compare(plan: Plan, folder: Path) -> str:
     is_received = any(find_output(runs, "got", expected.at_s - stream.period_s))
     result = "not lost" if is_received else "no cause"
     if stop is not None:
-        result = "same device" if stop.device == wanted.device.partition(":")[0] else "other device"
+        result = "same device" if stop.device == wanted.device.partition(".")[0] else "other device"
     print(
         f"{plan.name}: {result}\n  stream:  {wanted.cause}\n  program: {losses and losses[0].summary}",
         flush=True,

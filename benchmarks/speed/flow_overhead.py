@@ -5,7 +5,7 @@ python -m benchmarks.speed.flow_overhead [--runs 15]
 A lab has no option that turns the observation off. The benchmark therefore copies the package twice, and
 empties ``MulticastWatch.add`` in one copy. A worker for each copy runs the first test of
 docs/guides/testing-programs.md, in turns. The CPU time includes the worker and all processes of its kernel,
-but not the first lab, which boots the kernel. The exit code is 1 if the median rises by more than 10%.
+but not the first lab, which boots the kernel. The exit code is 1 if the median increase is above 10%.
 """
 
 from __future__ import annotations
@@ -84,11 +84,13 @@ def main() -> int:
                 assert bool(int(flows)) is observes, "the lab did not use the copy of the package"
                 times_s[observes].append(float(seconds))
                 print(f"{float(seconds):.3f} s, {flows} flow records", flush=True)
-    without_s, with_s = (statistics.median(values[1:]) for values in times_s.values())
+    # Consecutive runs meet a similar load, so their ratio varies less than their times.
+    pairs = zip(times_s[False][1:], times_s[True][1:], strict=True)
+    overhead = statistics.median(with_s / without_s - 1 for without_s, with_s in pairs)
     print(
-        f"CPU time: {without_s:.3f} s without and {with_s:.3f} s with flows ({with_s / without_s - 1:+.1%})"
+        f"CPU time without flows: {statistics.median(times_s[False][1:]):.3f} s; with flows: {overhead:+.1%}"
     )
-    return int(with_s > without_s * (1 + LIMIT))
+    return int(overhead > LIMIT)
 
 
 if __name__ == "__main__":

@@ -111,7 +111,7 @@ def _channel(history: History, sender: str, group: str | None, name: str | None)
     if log is None:
         return None
     channels = [each for each in log.sent if group in {None, each.group} and name in {None, str(each)}]
-    if len(channels) == 1 or (streams and not channels):
+    if len(channels) == 1 or ((plan.streams or plan.tools) and not channels):
         return next(iter(channels), None)
     if not log.sent:
         raise ArgumentError("sender", f"no multicast left {sender} during the run")

@@ -56,7 +56,7 @@ def trace_never_queried(case: TracedDatagram, switch: str) -> Iterator[Evidence]
     changed = _cite_missing_querier(case, switch, elsewhere)
     if stopped:
         yield root_cause(f"the querier on {stopped[0]} was {describe_querier_change(case, stopped[0])}")
-    elif describe_programs(case, *attached):
+    elif describe_programs(case, *attached) and (not elsewhere or any(map(case.queries, domain))):
         querier = f"{case.protocol.upper()} querier"
         yield root_cause(
             f"the scenario defines no {querier} in this network, and no query from a program has reached "

@@ -20,6 +20,7 @@ _BLOCK_TIMEOUT_MS = 60_000
 _BLOCK = struct.Struct("=8xIII")
 """The status, the number of packets and the offset of the first packet in struct tpacket_block_desc."""
 _STATUS_OFFSET = 8
+_USED_BYTES = struct.Struct("=20xI")
 _PACKET = struct.Struct("=IIII4xIHH24xi2xB")
 """The fields of struct tpacket3_hdr and of the following struct sockaddr_ll that ``packets`` uses."""
 _STATUS_USER, _STATUS_VLAN_VALID = 0x01, 0x10
@@ -86,7 +87,8 @@ class PacketRing:
     def _release_block(self, start: int) -> None:
         """Clear a block, so that its old packets cannot appear to be new, and return it to the kernel."""
         status, content = start + _STATUS_OFFSET, start + _STATUS_OFFSET + 4
-        self._ring[content : start + _BLOCK_BYTES] = bytes(start + _BLOCK_BYTES - content)
+        end = start + _USED_BYTES.unpack_from(self._ring, start)[0]
+        self._ring[content:end] = bytes(end - content)
         self._ring[status:content] = bytes(4)
         self._block = (self._block + 1) % _BLOCKS
         self._packets_read = 0

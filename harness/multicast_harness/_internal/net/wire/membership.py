@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from enum import IntEnum
+from functools import lru_cache
 from ipaddress import IPv4Address, IPv6Address, ip_network
 from typing import assert_never
 
@@ -117,6 +118,7 @@ class ControlFrame:
     message: Message
 
 
+@lru_cache(maxsize=1024)
 def is_automatic(group: Address) -> bool:
     """Return whether an IP stack joins a group by itself (RFC 1112 section 7.2, RFC 4291 section 2.8)."""
     return any(group in network for network in _AUTOMATIC)

@@ -13,7 +13,7 @@ from ipaddress import IPv4Address, ip_address
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Membership
-from multicast_harness._internal.analysis.observations.multicast import FlowSeen
+from multicast_harness._internal.analysis.observations.multicast import FiltersSeen, FlowSeen
 from multicast_harness._internal.analysis.observations.program_log import ProgramLog
 from multicast_harness._internal.net.wire.membership import is_automatic
 from multicast_harness._internal.plan.types.devices import FirewallCommand
@@ -126,25 +126,26 @@ class ObservedDatagram:
         plan = self._history.plan
         plan = replace(plan, hosts=tuple(map(self._as_observed, plan.hosts)))
         history = self._history.with_datagram(plan, stream, self._joins(stream), has_arrived=has_arrived)
-        # The trace doubts the firewall of a host with programs, which is unnecessary if it was recorded.
+        # The trace doubts the filters of a host with programs, which is unnecessary if they were recorded.
         history.programs = ProgramLog()
         for execution in self._history.programs.executions:
-            if not self._firewall(execution.started.host):
+            seen = self._filters(execution.started.host)
+            if seen is None or not (seen.rules or seen.unroutable):
                 history.programs.executions.append(execution)
         return history, stream
 
-    def _firewall(self, host: str) -> tuple[FirewallCommand, ...] | None:
-        """Return the recorded firewall of the sender or the receiver, or None if it is unknown."""
-        if host not in {self.sent.host, self._log.host}:
-            return None
-        if (seen := self._history.multicast[host].filters_at(self.sent.at_s)) is None:
-            return None
-        rules = zip(seen.tools, seen.rules, strict=False)
-        return tuple(FirewallCommand(tool=tool, arguments=(), text=text) for tool, text in rules)
+    def _filters(self, host: str) -> FiltersSeen | None:
+        """Return the recorded filters of the sender or the receiver, or None if they are unknown."""
+        is_end = host in {self.sent.host, self._log.host}
+        return self._history.multicast[host].filters_at(self.sent.at_s) if is_end else None
 
     def _as_observed(self, host: PlanHost) -> PlanHost:
-        if (firewall := self._firewall(host.owner)) is not None:
+        if (seen := self._filters(host.owner)) is not None:
+            rules = zip(seen.tools, seen.rules, strict=False)
+            firewall = tuple(FirewallCommand(tool=tool, arguments=(), text=text) for tool, text in rules)
             host = replace(host, firewall=firewall)
+            if self.has_arrived() and not seen.unroutable:
+                host = replace(host, strict_reverse_path=False)
         if host.name == self.target.name and not host.managed:  # its rules may name a bridge or a bond
             reached = self._interfaces_reached(host.owner, MAX_TRANSIT_S)
             joined = max(

@@ -63,17 +63,29 @@ def find_losses(history: History, at_s: float, hosts: Collection[str] = ()) -> l
 
 def _expected_flows(history: History, at_s: float) -> Iterator[tuple[list[FlowSeen], MulticastLog, float]]:
     """Yield the records of each sender and channel, with each receiver and the time until which it waited."""
-    streams = {(str(stream.group), stream.port): stream for stream in history.plan.streams}
     for sender in history.multicast.values():
         for channel in sender.sent:
             records = _own_records(sender, channel)
-            stream = streams.get((channel.group, channel.port))
             for receiver in history.multicast.values():
-                is_planned = stream and history.members.intervals(stream.number, receiver.host)
-                if not records or receiver is sender or is_planned:
+                if (
+                    not records
+                    or receiver is sender
+                    or _is_stream(history, channel, sender.host, receiver.host)
+                ):
                     continue
                 if (until_s := _waits_until(receiver, channel, at_s)) is not None:
                     yield records, receiver, until_s
+
+
+def _is_stream(history: History, channel: Channel, sender: str, receiver: str) -> bool:
+    """Return whether a flow between two hosts is the lab's own traffic, which has its own expectations."""
+    return any(
+        (str(stream.group), stream.port) == (channel.group, channel.port)
+        and sender in stream.senders
+        and history.flow(stream.number, sender).sent
+        and history.members.intervals(stream.number, receiver)
+        for stream in history.plan.streams
+    )
 
 
 def _own_records(log: MulticastLog, channel: Channel) -> list[FlowSeen]:

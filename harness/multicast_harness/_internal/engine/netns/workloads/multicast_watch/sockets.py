@@ -55,6 +55,8 @@ class SocketTables:
         content = b""
         while name in self._files and (part := os.pread(self._files[name], _READ_SIZE, len(content))):
             content += part
+            if len(part) < _READ_SIZE // 2:  # the kernel fills each page with lines, so this was the last
+                break
         return content.decode(errors="replace")
 
 
