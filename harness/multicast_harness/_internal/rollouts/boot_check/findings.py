@@ -77,17 +77,20 @@ def with_measurements(
     unverified += [finding for finding in findings if isinstance(finding, Unverified)]
     if summary.unmodelled and uses_multicast(scenario.new) and not scenario.new.switches:
         unverified.append(_UNKNOWN_SWITCH)
-    needs = replace(result.needs, changes=tuple(changes))
+
+    def is_current(entry: Assumption) -> bool:
+        is_settled = entry.code in _UNEVALUATED and entry.file in tested
+        return not is_settled and not entry.reason.startswith(tuple(outdated))
+
+    needs = replace(
+        result.needs, changes=tuple(changes), assumptions=tuple(filter(is_current, result.needs.assumptions))
+    )
     comparisons = result.comparisons
     if overrules:
         needs = replace(needs, cause="", advice="", fenced=() if needs.keeps_quorum else needs.fenced)
         if scenario.new.switches and not scenario.changes_switches:
             comparisons = tuple(each for each in comparisons if not _is_measured(each))
-    assumptions = list(_assumptions(measurement))
-    for entry in result.assumptions:
-        is_settled = entry.code in _UNEVALUATED and entry.file in tested
-        if not is_settled and not entry.reason.startswith(tuple(outdated)):
-            assumptions.append(entry)
+    assumptions = (*_assumptions(measurement), *filter(is_current, result.assumptions))
     return replace(
         result,
         comparisons=comparisons,
@@ -263,7 +266,8 @@ def _unexplained(lost: Sequence[str], host: str, measurement: BootMeasurement) -
 
 def _assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
     yield AssumptionCode.CLUSTER_TRAFFIC_ONLY.assumption(
-        file=SOURCE, reason="the booted hosts were tested only with the measured needs; --flow adds others"
+        file=SOURCE,
+        reason="the boot has tested only the measured needs, and cards below no address were unplugged",
     )
     yield AssumptionCode.REPLICA_STAND_IN.assumption(
         file=SOURCE,

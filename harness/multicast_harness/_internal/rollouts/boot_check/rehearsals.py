@@ -33,11 +33,12 @@ def with_boot(rehearsal: Rehearsal, request: RehearsalRequest) -> Rehearsal:
         return rehearsal
     values = {field.name: getattr(rehearsal, field.name) for field in fields(rehearsal)}
     if is_booted_repair(request):
+        needs = end_state.result.needs
         limits = [doubt for doubt in end_state.limits if isinstance(doubt, Unverified)]
         return replace(
             _BootedRepair(**values),
             unapplied=(*end_state.unverified, *limits),
-            assumptions=(*request.rollout.assumptions, *end_state.result.assumptions),
+            assumptions=(*(needs.assumptions if needs else ()), *end_state.result.assumptions),
             doubts=(),
         )
     doubts = [

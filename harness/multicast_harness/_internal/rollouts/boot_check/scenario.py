@@ -117,7 +117,7 @@ class BootScenario:
         """Return the scenario, whose ``files`` are in ``folder``."""
         start = Slot(transition=perform(self.old, RolloutStep(text="")), at_s=0, check_s=1)
         replica = RehearsalScenario([start], self.network, fences=False, is_virtual=False).sections
-        linux_states = {}
+        linux_states: Section = {}
         for name, node in replica["network"]["nodes"].items():
             if name in self.disks:
                 del node["linux"]
@@ -129,8 +129,9 @@ class BootScenario:
                 linux_states |= {block: replica["linux_states"][block] for block in node["linux"]["state"]}
         programs = {}
         for name in scripts.SCRIPTS:
-            run = ["sh", f"{scripts.FOLDER}/{name}"]
-            programs[name] = OneLine(on=list(self.disks), run=run, autostart=False, may_exit=True)
+            programs[name] = OneLine(
+                on=list(self.disks), run=["sh", f"{scripts.FOLDER}/{name}"], autostart=False, may_exit=True
+            )
         size = message_bytes((self.old, self.new))
         cluster = OneLine(corosync=list(self.new.files), tool="system", messages="0.1/s", size=size)
         steps = sorted(self._steps(), key=lambda step: step[0])
