@@ -60,11 +60,14 @@ def _measurement(variation: Variation) -> dict[str, object]:
         }
     end = "300s" if variation.old.queries else "900s"
     # A stream is much cheaper than corosync.
-    check = "sleep 15; corosync-quorumtool; status=$?; systemctl stop corosync; exit $status"
+    check = "sleep 15; corosync-quorumtool; status=$?; sleep 2; systemctl stop corosync; exit $status"
     return {
         "traffic": {"feed": {"group": "239.192.0.21", "port": 5405, "rate": "0.1/s"}},
         "programs": {"quorum": {"run": ["sh", "-c", check]}},
-        "expect": [{"exits": "quorum"}, {"deliver": "feed", "from": "45s", "until": end, "result": "all"}],
+        "expect": [
+            {"exits": "quorum", "until": "45s"},
+            {"deliver": "feed", "from": "45s", "until": end, "result": "all"},
+        ],
     }
 
 
