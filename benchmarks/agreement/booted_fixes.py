@@ -40,12 +40,14 @@ _SHOW_STATE = (
 
 
 def _scenario(cluster: Cluster, site: Path, count: int, sections: Mapping[str, object]) -> LoadedVariant:
-    switch: dict[str, object] = {"profile": "juniper-ex", "snooping": cluster.snoops}
-    if cluster.queries:
-        switch["querier"] = {"address": "10.0.0.254", "version": 2}
+    switches: dict[str, object] = {"ex1": {"profile": "juniper-ex", "snooping": cluster.snoops}}
+    links = []
+    if cluster.queries:  # The routed interface of the switch queries even if the switch does not snoop.
+        switches["router"] = {"profile": "juniper-ex", "querier": {"address": "10.0.0.254", "version": 2}}
+        links.append(["ex1", "router"])
     node = {"on": "ex1", "image": "host", "init": {"files": ["{node}"]}}
     nodes = {f"n{number}": {**node, "address": f"10.0.0.{number}/24"} for number in range(1, count + 1)}
-    network = {"switches": {"ex1": switch}, "nodes": nodes}
+    network = {"switches": switches, "links": links, "nodes": nodes}
     data = {"speed": 1, "images": {"host": SYSTEM_IMAGE}, "network": network, **sections}
     return scenario_from_data(data, path=site / f"{count}-nodes.scenario.yaml")
 
@@ -81,7 +83,7 @@ class Comparison:
     def run(self, variation: Variation, folder: Path) -> tuple[str, str]:
         """Return the result for a variation, and a description of the prediction and the boot."""
         old, new = variation.write(folder)
-        predicted = check_change(old, new, require_healthy=True).status
+        predicted = check_change(old, new, require_healthy=True, network_tool="ifupdown2").status
         if self._boots == "none" or (predicted == UNVERIFIED and self._boots != "all"):
             return UNVERIFIED if predicted == UNVERIFIED else NOT_BOOTED, f"predicted: {predicted}"
         fault = self._boot(variation, new)

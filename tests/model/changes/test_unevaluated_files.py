@@ -100,6 +100,15 @@ def test_evaluated_fix_needs_no_boot(tmp_path, variation):
     assert report.status == ("passed" if variation in PASSING else "failed"), report.unverified
 
 
+def test_line_with_no_break_spaces_is_unverified_and_keeps_its_secret(tmp_path):
+    files = interfaces(f"\xa0{HOOK}", "wpa-psk\xa0swordfish")
+
+    report = check(Variation("copied lines", DROPPED_QUERIES, files).write(tmp_path))
+
+    assert report.status == "unverified"
+    assert "swordfish" not in str(report.as_data())
+
+
 def test_accepted_script_neither_confirms_nor_removes_a_fault(tmp_path):
     folders = Variation("script", DROPPED_QUERIES, script(NO_SNOOPING)).write(tmp_path)
     accept = [f"n{number}/etc/rc.local" for number in (1, 2, 3)]

@@ -10,6 +10,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.secrets import HIDDEN, redact, redact_lines, redact_rules
 from ..configs.base.line_coverage import LineCoverage
 from ..configs.read import Configuration
+from ..outputs.base.terminal_cleanup import TYPOGRAPHY_MARK
 from .model import Draft, DraftNode, DraftSwitch
 
 _CABLING_WORD = re.compile(
@@ -29,7 +30,13 @@ _QUOTED = re.compile(r"""(?<!\w)(['"])(.+?)(?:\1(?!\w)|$)""")
 def redacted_lines(ledger: LineCoverage) -> dict[int, str]:
     """Return the redacted text of each line of a configuration, by line number."""
     texts = redact_lines(line.text for line in ledger.lines)
-    return {line.number: text for line, text in zip(ledger.lines, texts, strict=True)}
+    return {line.number: _until_mark(text) for line, text in zip(ledger.lines, texts, strict=True)}
+
+
+def _until_mark(text: str) -> str:
+    """Hide the text after a typographic space or quote, behind which a secret would not be recognised."""
+    mark = TYPOGRAPHY_MARK.search(text)
+    return text if mark is None else f"{text[: mark.end()]} {HIDDEN}"
 
 
 def keywords_only(line: str) -> str:

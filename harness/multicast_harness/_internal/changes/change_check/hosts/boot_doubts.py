@@ -5,8 +5,8 @@ A changed file is always reported. An unchanged file is reported only if the run
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import asdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import asdict, replace
 from functools import cached_property
 from ipaddress import ip_address
 from stat import S_IXUSR
@@ -24,6 +24,7 @@ from multicast_harness._internal.ingest.host_service_files import enables_front_
 from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls.selection import RULE_FILE
+from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import TYPOGRAPHY_MARK
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.scripts.boot_files import (
     FRONT_END_FILE,
@@ -80,14 +81,8 @@ def with_boot_doubts(
             continue
         if needs is None or finding.remedy or type(finding) not in {Unverified, UnparsedFile}:
             yield finding
-        elif finding.file in changed:
-            reason = finding.reason if finding.line else _CHANGED
-            yield _restated(finding, reason, may_repair=changed[finding.file])
-        elif hook:
-            is_new = finding.change in {"added", "moved"}
-            yield _restated(finding, finding.reason, may_repair=is_new and hook.remedial > Reach.NONE)
         else:
-            yield finding
+            yield _with_boot_advice(finding, hook, changed)
     if needs is not None:
         added = {(item.file, item.line) for item in findings if isinstance(item, Unverified) and item.change}
         untested = _UntestedFiles(needs, new, requires_healthy=requires_healthy).doubts(unchanged)
@@ -105,8 +100,23 @@ def _with_other_mode(old: Site, new: Site) -> set[str]:
     return keys
 
 
+def _with_boot_advice(finding: Unverified, hook: _Hook | None, changed: Mapping[str, bool]) -> Unverified:
+    """Restate a finding if a boot settles it. ``changed`` states whether NEW has each unevaluated file."""
+    is_new = finding.change in {"added", "moved"}
+    if finding.file in changed:
+        return _restated(
+            finding, finding.reason if finding.line else _CHANGED, may_repair=changed[finding.file]
+        )
+    if is_new and TYPOGRAPHY_MARK.search(finding.text):
+        reason = "this line has a typographic character, which its program may reject; retype the line"
+        return _restated(finding, reason, may_repair=True)
+    if hook:
+        return _restated(finding, finding.reason, may_repair=is_new and hook.remedial > Reach.NONE)
+    return finding
+
+
 def _restated(finding: Unverified, reason: str, *, may_repair: bool) -> BootDoubt:
-    return BootDoubt(**asdict(finding) | {"reason": reason, "remedy": BOOT_REMEDY}, may_repair=may_repair)
+    return BootDoubt(**asdict(replace(finding, reason=reason, remedy=BOOT_REMEDY)), may_repair=may_repair)
 
 
 def _unknown_hooks(site: Site) -> dict[tuple[str, int], _Hook]:

@@ -42,6 +42,7 @@ _DASH = re.compile(r"[\u2010-\u2014\u2212]")
 _SAVED_TOKEN = re.compile(
     r'#.*|"[^"\n]*"|(?P<typographic>[\xa0\xad\u2000-\u202f\u2060-\u2069\u2212\u3000\ufeff])'
 )
+TYPOGRAPHY_MARK = re.compile(r"\[U\+[0-9A-F]{4}\]")
 MARKED_DASH = re.compile(r"(?:^|\s)-?\[U\+(?:201[0-4]|2212)\]-?[A-Za-z]")
 """Matches an option that begins with a typographic dash, in the result of ``mark_typography``."""
 _TAB = re.compile(r"(?<=\S)[ ]*\t\s*")
