@@ -33,11 +33,12 @@ BOOT = {"boot": True, "allow_programs": True}
 
 @dataclass
 class FakeLab:
-    """The stages without quorum, the error of each boot, and the lines that the rebooted hosts lack."""
+    """The stages without quorum, the error of each boot, and the lines that the hosts lose or gain."""
 
     broken: tuple = (BootStage.OLD,)
     errors: dict = field(default_factory=dict)
     lost: tuple = ()
+    gained: tuple = ()
     scenario: BootScenario | None = None
 
 
@@ -55,7 +56,9 @@ def lab(monkeypatch, tmp_path):
         def listing(self, _host, stage):
             read = (RULES, "etc/network/interfaces", "etc/corosync/corosync.conf", *FIXED)
             lines = {scripts.HAS_RULES, scripts.DENIES, ROUTE, *(f"{scripts.READ}/{name}" for name in read)}
-            return lines if stage is BootStage.OLD else lines - set(fake.lost)
+            if stage is BootStage.OLD:
+                return lines.union(fake.lost)
+            return lines.difference(fake.lost).union(fake.gained)
 
         def is_complete(self, _host):
             return True
@@ -107,6 +110,7 @@ def test_working_script_passes_with_the_shared_image(tmp_path, lab):
         {"broken": (BootStage.OLD, BootStage.REBOOTED)},
         {"errors": {2: "/etc/rc.local: 3: cannot create /sys/class/net/x/mtu: Directory nonexistent"}},
         {"lost": (scripts.HAS_RULES, scripts.DENIES)},
+        {"lost": (scripts.IPV6 + scripts.HAS_RULES, scripts.IPV6 + scripts.DENIES)},
     ],
 )
 @pytest.mark.parametrize("function", [check_change, rehearse])
@@ -123,6 +127,7 @@ def test_fault_after_the_reboot_fails(tmp_path, lab, function, measured):
         ({}, {"errors": {2: "/etc/rc.local: 2: cannot open /etc/vpn.key: No such file"}}, "image"),
         ({}, {"errors": {1: "/etc/rc.local: 2: failed", 2: "/etc/rc.local: 3: failed"}}, "boot-error"),
         ({}, {"lost": (scripts.DENIES,)}, "host-setting"),
+        ({}, {"gained": (scripts.PENDING + "sleep 1",)}, "host-setting"),
         ({}, {"lost": (ROUTE,)}, "host-setting"),
         ({RULES: CLOSED.replace("-p tcp ", "")}, {"broken": (BootStage.RELOADED,)}, "unknown-effect"),
         ({"etc/pve/firewall/cluster.fw": "[OPTIONS]\nenable: 1\npolicy_in: ACCEPT\n"}, {}, "image"),

@@ -235,12 +235,18 @@ def _state_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unveri
         saved = scenario.new.firewalls.get(host)
         has_saved_rules = saved is not None and any(table.rules for table in saved.tables)
         problems = [f"has lost its {line}" for line in _unexplained(sorted(lost), host, measurement)]
-        if scripts.HAS_RULES in lost and (scripts.DENIES in lost or has_saved_rules):
+        has_lost_ipv4 = scripts.HAS_RULES in lost and (scripts.DENIES in lost or has_saved_rules)
+        lost_ipv6 = lost & {scripts.IPV6 + scripts.HAS_RULES, scripts.IPV6 + scripts.DENIES}
+        if has_lost_ipv4 or len(lost_ipv6) == 2:
             yield _rejection(
                 measurement, host, f"after the reboot, the firewall of {host} is no longer loaded"
             )
         elif scripts.DENIES in lost:
             problems.append("no longer drops the packets that its firewall does not list")
+        elif lost_ipv6 and scripts.HAS_RULES not in lost:
+            problems.append("has lost the rules or the policy of its IPv6 firewall")
+        if any(line.startswith(scripts.PENDING) for line in after - before):
+            problems.append("has a sleeping script or a timer that may act after the measurement")
         if any(line.startswith(scripts.RATE_LIMIT) for line in after - before):
             problems.append("has a new rate limit, which the light load of the lab does not test")
         for problem in problems:

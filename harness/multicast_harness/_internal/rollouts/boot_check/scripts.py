@@ -6,7 +6,9 @@ FOLDER = "/var/lib/mcast"
 """The folder with the scripts, the ``new`` files, and the lists of the ``removed`` and ``watched`` files."""
 INSTALL, RELOAD, WATCH, INSPECT = "install", "reload", "watch", "inspect"
 HAS_RULES, DENIES = "firewall has rules", "firewall denies by default"
-RATE_LIMIT, READ, INTERFACE, ROUTE = "limit ", "read ", "interface ", "route "
+IPV6 = "IPv6 "
+"""The prefix of the two lines above for the IPv6 rules."""
+RATE_LIMIT, READ, INTERFACE, ROUTE, PENDING = "limit ", "read ", "interface ", "route ", "pending "
 """The prefixes of the other lines that ``INSPECT`` prints."""
 
 SCRIPTS = {
@@ -31,17 +33,24 @@ exit 0
 """,
     # The access times show which files the next boot reads.
     WATCH: f"xargs -r -d '\\n' touch -c -a -d @0 < {FOLDER}/watched\n",
-    INSPECT: f"""rules=$({{ nft -s list ruleset; iptables-save; iptables-legacy-save; }} 2> /dev/null)
-echo "$rules" | awk '
-    /^table / {{ skip = $2 == "ip6" }}
+    INSPECT: f"""summarise_rules() {{
+{{ nft -s list ruleset; $1-save; $1-legacy-save; }} 2> /dev/null | awk -v other="$2" -v prefix="$3" '
+    /^table / {{ skip = $2 == other }}
     /^\\*/ {{ skip = 0 }}
     skip {{ next }}
     /hook input.*policy drop|^:INPUT DROP|^-A [^ ]+ -j (DROP|REJECT)|^\\t\\t(counter )?(drop|reject)/ {{
-        print "{DENIES}"
+        print prefix "{DENIES}"
     }}
-    /^-A |^\\t\\t/ && !/^\\t\\ttype / {{ print "{HAS_RULES}" }}
-    /limit rate|-m (hashlimit|limit|statistic)|quota/ && !/LOG|log/ {{ print "{RATE_LIMIT}" ++limits }}
+    /^-A |^\\t\\t/ && !/^\\t\\ttype / {{ print prefix "{HAS_RULES}" }}
+    /limit rate|-m (hashlimit|limit|statistic)|quota/ && !/LOG|log/ {{
+        print "{RATE_LIMIT}" prefix (++limits)
+    }}
 ' | sort -u
+}}
+summarise_rules iptables ip6 ''
+summarise_rules ip6tables ip '{IPV6}'
+grep -hx sleep /proc/[0-9]*/comm 2> /dev/null | awk '{{ print "{PENDING}sleep", NR }}'
+ls /run/systemd/transient 2> /dev/null | awk '/[.]timer$/ {{ print "{PENDING}timer", ++timers }}'
 ip -o link show up | sed -nE 's/^[0-9]+: ([^:@]+).* (master [^ ]+).*/{INTERFACE}\\1 \\2/p'
 ip -br link show up | sed -E 's/^([^@ ]+).*/{INTERFACE}\\1 up/'
 ip -o address show scope global | awk '{{ print "{INTERFACE}" $2, "address", $4 }}'
