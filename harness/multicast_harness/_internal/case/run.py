@@ -103,7 +103,18 @@ class Case:
         """
         from .scenario_writer import ScenarioWriter  # noqa: PLC0415  loads the lab code
 
-        return ScenarioWriter(self, shrinks=shrink, on_progress=on_progress).write()
+        writer = ScenarioWriter(
+            report=self.report,
+            reading=self.reading,
+            simulation=self.simulation,
+            replication=self.replication,
+            replay=self.replay,
+            site=self.site,
+            fix=self.fix,
+            shrinks=shrink,
+            on_progress=on_progress,
+        )
+        return writer.write()
 
 
 class CaseInterrupt(KeyboardInterrupt):
