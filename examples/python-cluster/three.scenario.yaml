@@ -12,4 +12,4 @@ variants:
     about: A router takes over as the querier when the switch stops sending queries.
     network:
       routers:
-        r1: {on: sw1, querier: on}
+        r1: {on: sw1, querier: {max_response: 1s}}  # the hosts answer before their memberships expire

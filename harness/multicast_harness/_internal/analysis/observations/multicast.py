@@ -94,6 +94,8 @@ class SocketsSeen(MulticastRecord):
     drops: tuple[int, ...] = ()
     paused: bool = False
     missed: int = 0
+    lacks_drop_log: bool = False
+    """Whether the flows omit the datagrams that the host's own link drops."""
 
     @property
     def sockets(self) -> list[BoundSocket]:

@@ -152,7 +152,7 @@ class _HostWatch:
         self._sampled_s = self._rules_changed_s = self._programs_changed_s = lab.clock.now()
         self._rules: list[tuple[str, str]] | None = None
         self._alarm = Alarm(lab.loop, self._sample_again)
-        self._is_closed = False
+        self._is_closed = self._lacks_drop_log = False
         with lab.enter(host), ExitStack() as stack:
             self._tables = stack.enter_context(closing(SocketTables()))
             self._ring = stack.enter_context(closing(PacketRing(DATA_TO_GROUPS)))
@@ -160,8 +160,10 @@ class _HostWatch:
             self._rule_changes = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER, port=_RULES_PORT))
             self._rule_changes.subscribe(_NFNLGRP_NFTABLES)
             self._drops = stack.enter_context(NetlinkSocket(NETLINK_NETFILTER, port=_DROPS_PORT))
-            with suppress(RefusedError):  # the flows then lack the frames that the host's own link drops
+            try:
                 subscribe_to_drops(self._drops)
+            except RefusedError:
+                self._lacks_drop_log = True
             for descriptor, callback in (
                 (self._drops.fileno(), self._count_packets),
                 (self._ring.fileno(), self._count_packets),
@@ -240,7 +242,12 @@ class _HostWatch:
     def _sample(self) -> None:
         previous_s, self._sampled_s = self._sampled_s, self._lab.clock.now()
         is_paused = self._lab.is_paused(self._host)
-        state = replace(self._tables.read(self._host), paused=is_paused, missed=self.flows.missed)
+        state = replace(
+            self._tables.read(self._host),
+            paused=is_paused,
+            missed=self.flows.missed,
+            lacks_drop_log=self._lacks_drop_log,
+        )
         if state != self._state:
             self._state = state
             self._lab.emit(replace(state, at_s=self._sampled_s, previous_s=previous_s))
