@@ -26,7 +26,7 @@ STANZAS = {
 }
 SHOW = (
     "ip -d address show BR; ip -d link show PORT; ip -d address show xBR; bridge mdb show dev BR; "
-    "bridge vlan show dev PORT; bridge vlan global show dev BR vid 1"
+    "bridge vlan show dev PORT; bridge vlan global show dev BR vid 1; ip route show dev BR"
 )
 SPELLINGS = (
     "( echo 1 > /sys/devices/virtual/net/$IFACE/bridge/multicast_querier )",
@@ -51,6 +51,9 @@ COMMANDS = {
     "ip link set PORT type bridge_slave mcast_fast_leave on mcast_to_unicast on": ["fastleave on"],
     "ip link set BR mtu 1400 allmulticast on": ["mtu 1400", "ALLMULTI"],
     "ip address add 192.0.2.9/24 dev BR": ["192.0.2.9/24"],
+    "ip address add 198.51.100.9/24 dev BR; ip route add 203.0.113.0/24 via 198.51.100.1 dev BR": [
+        "via 198.51.100.1"
+    ],
     "bridge mdb add dev BR port PORT grp 239.1.1.1 permanent": ["239.1.1.1 permanent"],
     f"{FILTERING}; bridge vlan add vid 44 dev PORT pvid untagged": ["vlan_filtering 1", "44 PVID"],
     f"{FILTERING}; ip link set BR type bridge mcast_vlan_snooping 1": ["mcast_vlan_snooping 1"],

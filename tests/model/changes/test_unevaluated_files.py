@@ -45,6 +45,9 @@ STOCK_FILES = {
 }
 UNVERIFIED = (
     Variation("conditional hook", DROPPED_QUERIES, interfaces(f"post-up test -e /x && {NO_SNOOPING}")),
+    Variation(
+        "unconfirmed program", DROPPED_QUERIES, interfaces(HOOK, "post-up /sbin/ifconfig vmbr0 mtu 1500")
+    ),
     Variation("no-break space", DROPPED_QUERIES, interfaces(HOOK.replace(" 0", "\xa00"))),
     Variation("rule in a hook", DROPPED_QUERIES, interfaces(f"post-up iptables {MULTICAST_RULE}")),
     Variation("old script", CLOSED_FIREWALL.with_files(script(DROP)), RULES),

@@ -43,6 +43,8 @@ from .proxmox_inputs import Finding
 
 _CHANGED = "the effect of this file at boot is not evaluated"
 _UNTESTED = "the result can depend on the effect of these commands or rules, which is not evaluated"
+_UNCONFIRMED = "the result can depend on this hook, and only a boot shows whether its command takes effect"
+_UNCONFIRMED_PROGRAMS = frozenset({"ovs-vsctl", "ifconfig", "route"})
 
 
 class _Hook(NamedTuple):
@@ -85,8 +87,9 @@ def with_boot_doubts(
             yield _with_boot_advice(finding, hook, changed)
     if needs is not None:
         added = {(item.file, item.line) for item in findings if isinstance(item, Unverified) and item.change}
-        untested = _UntestedFiles(needs, new, requires_healthy=requires_healthy).doubts(unchanged)
-        yield from (doubt for doubt in untested if (doubt.file, doubt.line) not in added)
+        untested = _UntestedFiles(needs, new, requires_healthy=requires_healthy)
+        doubts = (*untested.doubts(unchanged), *untested.new_hooks(old))
+        yield from (doubt for doubt in doubts if (doubt.file, doubt.line) not in added)
 
 
 def _with_other_mode(old: Site, new: Site) -> set[str]:
@@ -123,7 +126,6 @@ def _unknown_hooks(site: Site) -> dict[tuple[str, int], _Hook]:
     """Return the hooks that are not understood, by their places in the user's files."""
     unknown = {}
     for file in site.files:
-        member = file.member
         for configuration in file.configurations:
             hooks = hooks_by_line(configuration)
             for line, status, _ in configuration.ledger if hooks else ():
@@ -135,11 +137,23 @@ def _unknown_hooks(site: Site) -> dict[tuple[str, int], _Hook]:
                 reach = reach_of(
                     each for each in commands if not each.drops and each.subject is not Subject.ROUTE
                 )
-                place = member.name, line.number
-                if isinstance(member, NetworkFiles):
-                    place = member.locate(line.number)
+                place = _place(file, line.number)
                 unknown[place] = _Hook(file, reach, any(map(may_stop_multicast, commands)), is_ineffective)
     return unknown
+
+
+def _place(file: InputFile, number: int) -> tuple[str, int]:
+    member = file.member
+    return member.locate(number) if isinstance(member, NetworkFiles) else (member.name, number)
+
+
+def _unconfirmed_hooks(file: InputFile) -> Iterator[tuple[int, str]]:
+    """Yield the number and the text of each hook that the prediction follows without a booted reference."""
+    for configuration in file.configurations:
+        texts = {line.number: " ".join(line.text.split()) for line in configuration.ledger.lines}
+        for number, hook in hooks_by_line(configuration).items():
+            if any(each.argv[0] in _UNCONFIRMED_PROGRAMS or each.kind == "veth" for each in hook.commands):
+                yield number, texts[number]
 
 
 def _is_script(file: InputFile) -> bool:
@@ -162,7 +176,7 @@ def _is_unevaluated(file: InputFile, site: Site) -> bool:
 
 
 class _UntestedFiles:
-    """Finds the unchanged files on which a verdict depends. An archive records the effects of its files."""
+    """Finds the files and hooks on which a verdict depends. An archive records the effects of its files."""
 
     def __init__(self, needs: NeedsCheck, site: Site, *, requires_healthy: bool) -> None:
         self._needs, self._site, self._requires_healthy = needs, site, requires_healthy
@@ -196,6 +210,17 @@ class _UntestedFiles:
                 yield BootDoubt(
                     file=name, line=line, reason=_UNTESTED, may_repair=may_repair, needs_input=True
                 )
+
+    def new_hooks(self, old: Site) -> Iterator[BootDoubt]:
+        """Yield the added hooks in an unconfirmed form on which a repair or new traffic can depend."""
+        for before, after in pair_files(old.files, self._site.files):
+            if before is None or after is None or before.digest == after.digest:
+                continue
+            tested = {text for _, text in _unconfirmed_hooks(before)}
+            for number, text in _unconfirmed_hooks(after):
+                if text not in tested and (self._is_repair or self._hosts_with_new_traffic):
+                    name, line = _place(after, number)
+                    yield BootDoubt(file=name, line=line, reason=_UNCONFIRMED)
 
     def _reach(self, file: InputFile, node: str) -> Reach:
         if _is_script(file):

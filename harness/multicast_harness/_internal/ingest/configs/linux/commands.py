@@ -2,6 +2,7 @@
 
 A hook counts as used only in the forms that ``tests/lab/hosts/test_hook_forms.py`` confirms on a booted node.
 In any other form, its probable effect is stored, but its line is marked as not understood.
+The exceptions are ovs-vsctl, ifconfig, route and veth pairs, which a check of a repair doubts instead.
 """
 
 from __future__ import annotations
