@@ -32,6 +32,7 @@ DUAL = (
     "sub: {nics: {eth0: {on: sw1, address: 10.1.0.2/24}, eth1: {on: sw2, address: 10.2.0.2/24}}}}"
 )
 JUMBO = FLAT.replace("pub: {", "pub: {mtu: 9000, ").replace("querier: on", "querier: on, mtu: 1500")
+CORRUPT = "impair: {corrupt: 100%, larger_than: 1000}"
 RECEIVE = "bind join read"
 MDNS = "--group 224.0.0.251 --port 5353"
 MDNS6 = "--group ff02::fb --port 5353 --interface eth0"
@@ -86,6 +87,14 @@ FAULTS = {
     "mtu of one earlier datagram": (NARROW, "--sizes 8 1400 8 8 --count 4", RECEIVE, "sw1", "1300"),
     "mtu of fragments": (NARROW, "--sizes 2000", RECEIVE, "sw1", "1300"),
     "mtu of the sender's port": (JUMBO, "--sizes 4000", RECEIVE, "pub", "4028"),
+    "corrupting trunk": (NARROW.replace("mtu: 1300", CORRUPT), "--sizes 1200", RECEIVE, "sw1", "corrupts"),
+    "corrupting access link": (
+        FLAT.replace("pub: {", f"pub: {{{CORRUPT}, "),
+        "--sizes 1200",
+        RECEIVE,
+        "pub",
+        "corrupts",
+    ),
     "other group": (FLAT, "", f"{RECEIVE} --group 239.1.2.4", "sub", "239.1.2.4"),
     "other port": (FLAT, "", f"{RECEIVE} --port 5001", "sub", "5001"),
     "unicast bind": (FLAT, "", f"{RECEIVE} --address sub", "sub", "10.77.0.2"),
@@ -140,6 +149,15 @@ def test_a_filter_that_a_program_installs_is_named(opened, node, command, device
         start(lab, "pub", "send --period 10")
         lab.sleep(400)
     assert_loss(lab, device, detail)
+
+
+def test_a_wrong_source_is_not_blamed_on_the_router_that_lacks_the_join(opened):
+    with opened(ROUTED.replace("routes: on", "routes: on, forwarding: members")) as lab:
+        start(lab, "sub", f"{RECEIVE} --group 232.1.1.1 --sources 10.9.9.9")
+        start(lab, "pub", "send --group 232.1.1.1 --ttl 4")
+        lab.sleep(10)
+    (loss,) = stored_losses(lab)
+    assert loss.summary == loss.hops[-1].cause
 
 
 def test_a_paused_receiver_is_named_until_it_resumes(opened):

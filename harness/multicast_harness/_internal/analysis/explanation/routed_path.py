@@ -22,7 +22,7 @@ from .receiver_groups import explain_not_reported
 from .subject import TracedDatagram
 
 _LOCAL_GROUPS = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
-_MEMBERS = "RFC 7761 section 3.1"
+MEMBERSHIP_RULE = "RFC 7761 section 3.1"
 _TTL = "RFC 1812 section 5.3.1"
 
 
@@ -182,7 +182,7 @@ def _hop_without_join(case: TracedDatagram, out: PlanHost) -> Hop:
         passes=False,
         why=why,
         because=tuple(map(str, reasons)),
-        rule=_MEMBERS,
+        rule=MEMBERSHIP_RULE,
         cause=cause_of_drop(case.scene, decision, (*reasons, consequence(decision, statement=decision))),
         is_transient=is_transient(reasons),
     )

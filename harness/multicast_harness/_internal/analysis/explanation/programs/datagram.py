@@ -17,10 +17,11 @@ from multicast_harness._internal.analysis.observations.multicast import FiltersS
 from multicast_harness._internal.analysis.observations.program_log import ProgramLog
 from multicast_harness._internal.net.wire.membership import is_automatic
 from multicast_harness._internal.plan.types.devices import FirewallCommand
-from multicast_harness._internal.plan.types.model import Cast, PlanHost, PlanStream
+from multicast_harness._internal.plan.types.model import Cast, End, PlanHost, PlanStream
 from ..model import Explanation, Hop, HopKind
 from ..network_state import NetworkState
 from ..reasons import sentences
+from ..routed_path import MEMBERSHIP_RULE
 from ..trace import explain
 from .sockets import JOIN_DELAY_S, explain_membership, explain_sockets, memberships_at
 
@@ -71,7 +72,10 @@ class ObservedDatagram:
         traced = self.trace(has_arrived=has_arrived)
         hops = [self._sender_hop(), *(traced.hops[1:-1] if traced else ())]
         is_stopped = any(hop.passes is False for hop in hops)
-        if has_arrived and is_stopped:  # it took a path that the plan does not describe
+        if has_arrived and any(hop.passes is False and self._may_corrupt(hop) for hop in hops):
+            has_arrived = False  # the interface has counted it, but its checksum is wrong
+            traced = self.trace(has_arrived=False)
+        elif has_arrived and is_stopped:  # it took a path that the plan does not describe
             hops = [replace(hops[0], passes=True)]
         elif not is_stopped:
             has_arrived = self.has_arrived(MAX_TRANSIT_S)
@@ -172,6 +176,10 @@ class ObservedDatagram:
 
     # --- the observations ---------------------------------------------------------------------------------
 
+    def _may_corrupt(self, hop: Hop) -> bool:
+        impairments, _ = self._scene.impairments(End(device=hop.device, port=hop.port), self.sent.at_s)
+        return hop.kind is HopKind.CABLE and any(impairment.corrupt for impairment in impairments)
+
     def _is_on_link(self, host: PlanHost) -> bool:
         return self.origin is not None and host.switch in self._scene.domain(self.origin.name)
 
@@ -233,9 +241,11 @@ class ObservedDatagram:
     def _summarise(self, hops: list[Hop], traced: Explanation | None, *, has_arrived: bool) -> Iterator[str]:
         stop = next((hop for hop in hops if hop.passes is False), None)
         if hops[-1].passes is False:
-            # A switch that lacks the membership is only a consequence.
-            yield stop.cause if stop and stop.kind is not HopKind.SWITCH else ""
+            # A switch or a router that lacks the membership is only a consequence.
+            if stop and stop.kind is not HopKind.SWITCH and stop.rule != MEMBERSHIP_RULE:
+                yield stop.cause
             yield hops[-1].cause
+            yield from (hop.cause for hop in hops if has_arrived and self._may_corrupt(hop))
         elif has_arrived:
             yield f"the datagram reached {self._log.host}, and its records show no reason for a drop there"
         elif stop is hops[0]:

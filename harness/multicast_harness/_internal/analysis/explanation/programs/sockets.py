@@ -93,7 +93,7 @@ def _explain_backlog(log: MulticastLog, channel: Channel, sample: SocketsSeen) -
     earlier = matching_sockets(log.sample_at(sample.at_s - _UNREAD_S), channel)
     drops = min((each.drops for each in sockets), default=0)
     if drops > min((each.drops for each in earlier), default=0):
-        reason = "because its receive buffer is full" if queued else "for example for lack of buffer space"
+        reason = "because its receive buffer is full" if queued else "for wrong checksums or lack of space"
         return f"has dropped {count(drops, 'datagram')} at its socket on port {channel.port}, {reason}"
     if 0 < min((each.queued for each in earlier), default=0) < queued:
         return f"does not keep up with its socket on port {channel.port}, whose queue holds {queued} bytes"
