@@ -109,6 +109,7 @@ def test_working_script_passes_with_the_shared_image(tmp_path, lab):
     [
         {"broken": (BootStage.OLD, BootStage.REBOOTED)},
         {"errors": {2: "/etc/rc.local: 3: cannot create /sys/class/net/x/mtu: Directory nonexistent"}},
+        {"errors": {2: "Error: Could not resolve service: Servname not supported for ai_socktype"}},
         {"lost": (scripts.HAS_RULES, scripts.DENIES)},
         {"lost": (scripts.IPV6 + scripts.HAS_RULES, scripts.IPV6 + scripts.DENIES)},
     ],

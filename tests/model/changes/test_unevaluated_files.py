@@ -138,3 +138,19 @@ def test_reverse_path_filter_is_a_doubt_for_a_querier_in_another_subnet(tmp_path
     places = {(item.file, item.line) for item in check(folders).unverified}
 
     assert (str(tmp_path / "new/n1/etc/sysctl.d/60-hardening.conf"), 1) in places
+
+
+@pytest.mark.parametrize(("rules", "exit_code"), [([PORT_RULE], 7), ([PORT_RULE, MULTICAST_RULE], 0)])
+def test_repair_that_depends_on_flooding_is_unverified(tmp_path, rules, exit_code):
+    cards = {"etc/network/interfaces": "auto eth0\niface eth0 inet static\n address ADDRESS\n"}
+    folders = Variation("open ports", CLOSED_FIREWALL.with_files(cards), saved_rules(*rules)).write(tmp_path)
+    switch = "version 15.2\nhostname sw1\nip igmp snooping querier\n"
+    switch += "interface Vlan1\n ip address 10.0.0.254 255.255.255.0\n"
+    for number in (1, 2, 3):
+        switch += (
+            f"interface GigabitEthernet1/0/{number}\n description n{number} eth0\n switchport mode access\n"
+        )
+    for folder in folders:
+        (folder / "ex1.conf").unlink()
+        (folder / "sw1.cfg").write_text(switch)
+    assert check(folders).exit_code == exit_code

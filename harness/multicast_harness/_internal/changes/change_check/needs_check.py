@@ -17,7 +17,7 @@ from ..needs.balancing_bonds import balancing_assumptions
 from ..needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt
 from ..needs.cablings.search import Alternative, Cablings
 from ..needs.cablings.snooping import advice_for_working_site, question_about_flooding
-from ..needs.catalogue import list_needs
+from ..needs.catalogue import QUORUM, list_needs
 from ..needs.cluster_versions import NoClusterError
 from ..needs.delivery import Health
 from ..needs.end_state.guest_vlans import GUEST_VLANS
@@ -302,6 +302,16 @@ class NeedsCheck:
                 yield kind(file="", reason=reason, remedy=change.latest.remedy, needs_input=True)
             else:
                 yield kind(file=self.source, reason=reason, code=change.latest.doubt)
+        yield from self._untested_memberships()
+
+    def _untested_memberships(self) -> Iterator[Unverified]:
+        """Yield a remaining fault of the memberships, which a broken cluster has not proved harmless."""
+        if not any(change.latest.name == QUORUM and change.is_repaired for change in self.comparison.changes):
+            return
+        for change in self.comparison.changes:
+            if change.latest.name == "memberships" and change.is_faulty and change.is_only_listed:
+                remedy = "allow these messages, or the cluster depends on flooding"
+                yield Unverified(file=self.source, reason=str(change), remedy=remedy)
 
     def listed_faults(self) -> Iterator[Assumption]:
         """Yield an assumption for each fault that remains, although the cluster must be healthy."""

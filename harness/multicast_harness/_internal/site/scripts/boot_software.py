@@ -65,7 +65,8 @@ _SCHEDULED = re.compile(r".*\.timer(?:\.d/.+)?|/etc/cron.+|/var/spool/cron/.+")
 _MISSING = re.compile(
     r"[\w/]: (?:command )?not found|required file not found|bad interpreter: No such"
     r"|Failed to (?:locate executable|execute) \S+ No such file|returned 127\b"
-    r"|missing kernel module|not supported|Unknown device type|Read-only file system"
+    r"|missing kernel module|(?:Operation|Protocol|family|revision \d+) not supported"
+    r"|Unknown device type|Read-only file system"
     r"|Operation not permitted|/proc/sys/net/(?:core|bridge|netfilter)/|/sys/module/"
 )
 
