@@ -205,3 +205,13 @@ def test_saved_test_is_valid_and_has_no_secrets(tmp_path):
     texts = [path.read_text() for path in (tmp_path / "fix.files").rglob("*") if path.is_file()]
     assert FIX in texts
     assert not any("hunter2" in text for text in texts)
+
+
+@pytest.mark.slow
+def test_link_that_only_new_has_must_come_up(tmp_path, lab):
+    old, new = (
+        write_cluster(tmp_path / "old", {}, 2, "udpu"),
+        write_cluster(tmp_path / "new", FIXED, 2, "knet"),
+    )
+    assert check_change(old, new, **BOOT).exit_code is ExitCode.FAILED
+    assert lab.scenario.changes_links

@@ -64,11 +64,11 @@ def down_links(history: History, cluster: PlanCorosync, at_s: float) -> list[Dow
         files = applied[node]
         if not (has_link(files[-1], link, peer) if files else link in initial):
             return False
-        changes = history.tools.knet.link_changes(cluster.number, node, peer, link, at_s)
-        if not (changes and changes[-1].up and log.survives(changes[-1], at_s)):
+        up_s = link_up_since_s(history, cluster, DownLink(link=link, node=node, peer=peer), at_s)
+        if up_s is None:
             return True
         # Kronosnet may not log the removal of a link, so a record from before a removal is obsolete.
-        return any(file.at_s > changes[-1].at_s and not has_link(file, link, peer) for file in files)
+        return any(file.at_s > up_s and not has_link(file, link, peer) for file in files)
 
     initial = {link.number for link in cluster.knet.links}
     return [
@@ -77,6 +77,13 @@ def down_links(history: History, cluster: PlanCorosync, at_s: float) -> list[Dow
         for node, peer in permutations(running, 2)
         if is_down(link.number, node, peer)
     ]
+
+
+def link_up_since_s(history: History, cluster: PlanCorosync, link: DownLink, at_s: float) -> float | None:
+    """Return the time at which a node has logged that a link is up, or None if it is down at ``at_s``."""
+    changes = history.tools.knet.link_changes(cluster.number, link.node, link.peer, link.link, at_s)
+    is_up = changes and changes[-1].up and history.clusters.survives(changes[-1], at_s)
+    return changes[-1].at_s if is_up else None
 
 
 def describe_down_links(down: list[DownLink]) -> list[str]:

@@ -17,7 +17,7 @@ from ..needs.balancing_bonds import balancing_assumptions
 from ..needs.cablings.doubts import CablingDoubt, Evaluation, find_cabling_doubt
 from ..needs.cablings.search import Alternative, Cablings
 from ..needs.cablings.snooping import advice_for_working_site, question_about_flooding
-from ..needs.catalogue import QUORUM, list_needs
+from ..needs.catalogue import MEMBERSHIPS, QUORUM, list_needs
 from ..needs.cluster_versions import NoClusterError
 from ..needs.delivery import Health
 from ..needs.end_state.guest_vlans import GUEST_VLANS
@@ -309,8 +309,8 @@ class NeedsCheck:
         if not any(change.latest.name == QUORUM and change.is_repaired for change in self.comparison.changes):
             return
         for change in self.comparison.changes:
-            if change.latest.name == "memberships" and change.is_faulty and change.is_only_listed:
-                remedy = "allow these messages, or the cluster depends on flooding"
+            if change.latest.name == MEMBERSHIPS and change.is_faulty and change.is_only_listed:
+                remedy = "allow the queries and reports in the firewall"
                 yield Unverified(file=self.source, reason=str(change), remedy=remedy)
 
     def listed_faults(self) -> Iterator[Assumption]:

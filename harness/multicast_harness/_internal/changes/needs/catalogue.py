@@ -22,6 +22,7 @@ from .state import ByIdentity, SharedAddress, SiteState, link_addresses, parse_a
 from .versions import CLUSTER, PUBLIC
 
 QUORUM, QUORUM_DEVICE, SSH = "quorum", "qdevice", "ssh"
+MEMBERSHIPS = "memberships"
 _FIRST_PORT = 5405
 SSH_PORT, _PROXMOX_PORT, _PCSD_PORT = 22, 8006, 2224
 _VRRP_GROUPS: Mapping[int, Address] = {4: IPv4Address("224.0.0.18"), 6: IPv6Address("ff02::12")}

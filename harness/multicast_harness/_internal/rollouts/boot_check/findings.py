@@ -20,7 +20,7 @@ from multicast_harness._internal.changes.change_check.line_diff import (
 )
 from multicast_harness._internal.changes.change_check.needs_check import NeedChange
 from multicast_harness._internal.changes.change_check.rejections import Rejection
-from multicast_harness._internal.changes.needs.catalogue import QUORUM
+from multicast_harness._internal.changes.needs.catalogue import MEMBERSHIPS, QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.ingest.bundles.catalogue import file_kind
 from multicast_harness._internal.ingest.load import Site
@@ -48,8 +48,6 @@ _UNKNOWN_SWITCH = Unverified(
     code=AssumptionCode.GENERIC_SWITCH,
     remedy="add the configuration of the switch",
 )
-_MEMBERSHIPS = "memberships"
-"""The need that a ring meets if it still works after the multicast timers."""
 
 
 def with_measurements(
@@ -170,7 +168,7 @@ def _revise_need(change: NeedChange, measurement: BootMeasurement, *, overrules:
     name, predicted = change.latest.name, change.after
     before, after = (measurement.needs[stage].get(name) for stage in (BootStage.OLD, BootStage.REBOOTED))
     ring = measurement.needs[BootStage.REBOOTED][QUORUM]
-    if name == _MEMBERSHIPS and ring.health is Health.HEALTHY and overrules:
+    if name == MEMBERSHIPS and ring.health is Health.HEALTHY and overrules:
         return replace(change, after=replace(ring, name=name, title=change.latest.title))
     if after is None or predicted is None:
         return change

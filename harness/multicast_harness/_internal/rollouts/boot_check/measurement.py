@@ -4,10 +4,15 @@ from __future__ import annotations
 
 import re
 from functools import cached_property
+from itertools import permutations
 
 from multicast_harness._internal.analysis.observations.boots import BootError
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.redundancy import describe_down_links, down_links
+from multicast_harness._internal.analysis.verdicts.redundancy import (
+    DownLink,
+    describe_down_links,
+    link_up_since_s,
+)
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootResult, BootStage
 from multicast_harness._internal.changes.needs.assessment import NeedResult, Pair
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
@@ -47,11 +52,10 @@ class BootMeasurement:
         ring_fault = "" if works else symptom.describe()
         needs = {QUORUM: _result(QUORUM, QUORUM, ring_fault, [])}
         has_links = self.scenario.state(stage).config.transport is Transport.KNET
-        down = down_links(self.history, self._cluster, at_s) if has_links else ()
         probes = self.scenario.probes.names.get(at_s, {})
         for need in assessment_of(self.scenario.state(stage)).catalogue:
             if need.link is not None:
-                links = [link for link in down if link.link == need.link]
+                links = self._down_links(need.link, at_s) if has_links else []
                 fault = describe_down_links(links)[0] if links else ring_fault
                 pairs = [(link.node, link.peer) for link in links]
                 needs[need.name] = _result(need.name, need.title, fault, pairs, is_redundant=works)
@@ -63,6 +67,13 @@ class BootMeasurement:
                 fault = " cannot connect to ".join(pairs[0]) if pairs else ""
                 needs[need.name] = _result(need.name, need.title, fault, pairs)
         return needs
+
+    def _down_links(self, number: int, at_s: float) -> list[DownLink]:
+        """Return the directions in which a link is down. The plan knows only the links of OLD."""
+        links = (
+            DownLink(link=number, node=node, peer=peer) for node, peer in permutations(self._cluster.hosts, 2)
+        )
+        return [link for link in links if link_up_since_s(self.history, self._cluster, link, at_s) is None]
 
     def errors(self, stage: BootStage) -> list[BootError]:
         """Return the errors of the boot with which the stage ``OLD`` or ``REBOOTED`` begins."""

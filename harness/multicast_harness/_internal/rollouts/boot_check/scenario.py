@@ -74,6 +74,11 @@ class BootScenario:
                 return True
         return bool(self.network.changes(self.old, self.new))
 
+    @property
+    def changes_links(self) -> bool:
+        """Whether NEW has other kronosnet links than OLD, from whose files the scenario is planned."""
+        return _link_numbers(self.old) != _link_numbers(self.new)
+
     def state(self, stage: BootStage) -> SiteState:
         """Return the version of the site whose files a stage has."""
         return self.old if stage is BootStage.OLD else self.new
@@ -199,7 +204,12 @@ class BootScenario:
             new_rings=0,
             longest_pause=duration(_WINDOW_S),
         )
-        if self.new.config.transport is Transport.KNET:
+        if self.old.config.transport is Transport.KNET and not self.changes_links:
             yield OneLine(cluster=CLUSTER, at=at, links="up")
         for names in self.probes.names.get(period.check_s, {}).values():
             yield from (OneLine(connects=name, at=at) for name in names)
+
+
+def _link_numbers(state: SiteState) -> set[int | None]:
+    has_links = state.config.transport is Transport.KNET
+    return {need.link for need in assessment_of(state).catalogue if has_links}

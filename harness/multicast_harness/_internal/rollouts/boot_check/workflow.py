@@ -97,6 +97,8 @@ class BootCheck:
             result = replace(result, unverified=tuple(doubts), boot=measurement.summary)
         if self.destination is not None:
             limits = [gap.reason for gap in found] + [rejection.reason for rejection in result.rejections]
+            if measurement.scenario.changes_links:
+                limits.append("the scenario does not check the changed kronosnet links")
             notes = tuple(save_test(self.destination, measurement, limits))
             result = replace(result, boot=replace(result.boot or measurement.summary, notes=notes))
         return _with_doubts(result, found)

@@ -9,7 +9,7 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
 from multicast_harness._internal.net.wire.membership import Address
 from ..assessment import Assessment, NeedResult, Pair, severity
-from ..catalogue import Need
+from ..catalogue import MEMBERSHIPS, Need
 from ..delivery import Connection, ConnectionOutcome, Health, TracedRoute
 from ..state import SiteState
 from .corosync_hosts import name_outcomes, own_token_outcomes
@@ -107,7 +107,7 @@ def _requirements(old: Assessment, current: Assessment) -> dict[str, _Requiremen
         needs.setdefault("mlag", _Requirements("MLAG peering")).outcomes[switch, str(vlan)] = outcome
     for node, outcome in current.refresh_outcomes().items():
         empty = _Requirements("refresh of the group memberships")
-        needs.setdefault("memberships", empty).outcomes[node, "memberships"] = outcome
+        needs.setdefault(MEMBERSHIPS, empty).outcomes[node, MEMBERSHIPS] = outcome
     return needs
 
 
