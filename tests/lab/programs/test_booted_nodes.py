@@ -1,6 +1,7 @@
 """Nodes boot Debian's systemd, which configures their network and starts their corosync."""
 
 import os
+import re
 import subprocess
 import sys
 import time
@@ -45,6 +46,13 @@ expect:
   - {cluster: ring, at: 75s, ring: whole, quorate: all}
   - {cluster: ring, since: 65s, at: 75s, longest_pause: 3s}
   - {cluster: ring, at: 24s, ring: whole}
+"""
+NEW_LINK = """\
+traffic: {ring: {corosync: [n1, n2], tool: system}}
+programs:
+  add: {on: [n1, n2], run: [sh, -c, cp /root/corosync.conf /etc/corosync; systemctl restart corosync],
+    may_exit: true}
+expect: [{cluster: ring, at: 20s, links: up}]
 """
 TRUNK = """\
 network:
@@ -152,6 +160,16 @@ def test_cluster_expectations_follow_the_corosync_unit(tmp_path):
         (Status.FAILED, outcome.plan.expectations[5])
     ]
     assert not outcome.assumptions
+
+
+def test_corosync_link_that_a_program_adds_makes_a_pass_unverified(tmp_path):
+    one_link = corosync_conf(2, "transport: knet")
+    two_links = re.sub(r"ring0_addr: 10.0.0.(\d)", r"\g<0>\nring1_addr: 10.0.1.\1", one_link)
+    files = {"common/etc/corosync/corosync.conf": one_link, "common/root/corosync.conf": two_links}
+    outcome = run(write_site(tmp_path, NEW_LINK, files, 2))
+    assert outcome.status is Status.PASSED, outcome.verdicts
+    errors = [item for item in outcome.assumptions if item.code is AssumptionCode.BOOT_ERROR]
+    assert sorted(item.parameter("node") for item in errors) == ["n1", "n2"]
 
 
 def test_failed_units_and_hooks_make_a_pass_unverified(tmp_path):

@@ -16,6 +16,8 @@ class BootErrorKind(StrEnum):
     """A boot or a shutdown that was still waiting for a job."""
     SETTING = "setting"
     """A program has saved a setting that a lab cannot apply at boot."""
+    LINK = "link"
+    """A program has given corosync a link that the plan lacks, so no expectation checks it."""
     JOURNAL = "journal"
     """The lab could not read the rest of the journal, so it may have missed further errors."""
 
@@ -61,6 +63,7 @@ class BootError(BootRecord):
             BootErrorKind.HOOK: f"{self.unit} reported an error on {self.host}",
             BootErrorKind.UNFINISHED: f"{self.host} was still waiting for {self.unit}",
             BootErrorKind.SETTING: f"{self.host} has booted without a saved setting",
+            BootErrorKind.LINK: f"no expectation checks a new corosync link of {self.host}",
             BootErrorKind.JOURNAL: f"the journal of {self.host} is incomplete",
         }
         quotation = f': "{" / ".join(self.messages)}"' if self.messages else ""

@@ -6,7 +6,7 @@ import re
 from functools import cached_property
 from itertools import permutations
 
-from multicast_harness._internal.analysis.observations.boots import BootError
+from multicast_harness._internal.analysis.observations.boots import BootError, BootErrorKind
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.verdicts.redundancy import (
     DownLink,
@@ -80,7 +80,10 @@ class BootMeasurement:
         period = self.scenario.periods[stage]
         is_first = stage is BootStage.OLD
         errors = [error for error in self.history.boot_errors if error.at_s <= period.check_s]
-        return [error for error in errors if (error.boot == 1) is is_first]
+        # A new link is measured as a need.
+        return [
+            error for error in errors if (error.boot == 1) is is_first and error.kind != BootErrorKind.LINK
+        ]
 
     def is_new(self, error: BootError) -> bool:
         """Return whether the old files have booted without an error."""

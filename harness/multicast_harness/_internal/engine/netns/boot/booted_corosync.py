@@ -6,6 +6,7 @@ other node.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from syslog import LOG_NOTICE
 
@@ -20,6 +21,7 @@ from ..workloads.probe_output import ToolOutput
 from .systemd_journal import JournalEntry, SystemEvent
 
 _UNIT = "corosync.service"
+_CONFIGURED_LINK = re.compile(r"Configured link number (\d)")
 _RING_SUBSYSTEM = "[TOTEM ]"
 
 
@@ -40,6 +42,11 @@ class CorosyncJournal:
         """Record the events of an entry that was logged at ``at_s``."""
         for event in self._events(entry):
             self._recorder(event, at_s)
+
+    def adds_link(self, entry: JournalEntry) -> bool:
+        """Return whether an entry reports a kronosnet link that the node's initial files lack."""
+        found = _CONFIGURED_LINK.search(entry.message) if entry.source == "corosync" else None
+        return found is not None and all(link.number != int(found[1]) for link in self._cluster.knet.links)
 
     def check_log(self) -> None:
         """Raise LabError if corosync is running without logging its rings."""

@@ -155,6 +155,8 @@ class BootedNodes:
     def _follow_entry(self, system: BootedSystem, entry: JournalEntry) -> None:
         for cluster in self._clusters[system.node]:
             cluster.feed(entry, self._clock.scenario(entry.monotonic_s))
+            if cluster.adds_link(entry):
+                system.report(LoggedError(BootErrorKind.LINK, entry.unit, (entry.message,)))
         if entry.event is SystemEvent.BOOT_FINISHED and self._is_booting(system):
             self._emit(BootFinished(at_s=self._clock.now(), host=system.node, boot=system.number))
             self._use(system.node)
