@@ -30,7 +30,7 @@ def end_labs_with(monkeypatch, error):
     def submit(*_):
         raise error
 
-    monkeypatch.setattr(workflow, "_choose_backend", lambda: backends.DEFAULT)
+    monkeypatch.setattr(workflow, "choose_backend", lambda: backends.DEFAULT)
     monkeypatch.setattr(ScenarioRuns, "submit", submit)
 
 

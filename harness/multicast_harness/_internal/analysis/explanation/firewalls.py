@@ -126,7 +126,9 @@ def drops_reports(case: TracedDatagram, name: str) -> str | None:
 def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
     host = case.scene.hosts[name]
     # For other streams, ``lab_hosts.findings`` applies the diagnosis of the host's state.
-    if case.scene.hosts[host.owner].init or (case.program and describe_changers(case, name)):
+    # The trace of an observed datagram already has the recorded rules and the interface.
+    lacks_rules = case.scene.hosts[host.owner].init and not host.firewall
+    if lacks_rules or (case.program and describe_changers(case, name)):
         from .lab_hosts.loaded_rules import find_loaded_rule  # noqa: PLC0415  most hosts have no Linux state
 
         if rule := find_loaded_rule(case, host, direction, packet):

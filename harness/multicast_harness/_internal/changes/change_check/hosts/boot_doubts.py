@@ -150,7 +150,7 @@ def _place(file: InputFile, number: int) -> tuple[str, int]:
 def _unconfirmed_hooks(file: InputFile) -> Iterator[tuple[int, str]]:
     """Yield the number and the text of each hook that the prediction follows without a booted reference."""
     for configuration in file.configurations:
-        texts = {line.number: " ".join(line.text.split()) for line in configuration.ledger.lines}
+        texts = {line.number: line.text for line in configuration.ledger.lines}
         for number, hook in hooks_by_line(configuration).items():
             if any(each.argv[0] in _UNCONFIRMED_PROGRAMS or each.kind == "veth" for each in hook.commands):
                 yield number, texts[number]
