@@ -461,5 +461,5 @@ def cluster_file_name(old: Site, new: Site) -> str:
 def _firewall_texts(state: SiteState) -> dict[str, list[str]]:
     texts = {}
     for name, firewall in state.firewalls.items():
-        texts[name] = [file.text for file in firewall.originals]
+        texts[name] = [file.text for file in firewall.originals] if firewall else []
     return texts
