@@ -13,6 +13,9 @@ from multicast_harness._internal.secrets import redact_command
         ["--token", "hunter2"],
         ["--api-key=hunter2"],
         ["-phunter2"],
+        ["-propshunter2"],
+        ["-password", "hunter2"],
+        ["-props", "UDP:AUTH(auth_value=hunter2)"],
         ["DB_PASSWORD=hunter2"],
         ["postgres://user:hunter2@db/name"],
         ["-c", "app --secret hunter2"],
@@ -20,6 +23,12 @@ from multicast_harness._internal.secrets import redact_command
 )
 def test_secrets_are_hidden(arguments):
     assert "hunter2" not in " ".join(redact_command(["app", *arguments]))
+
+
+def test_only_known_words_after_a_single_dash_are_long_options():
+    arguments = ["java", "org.jgroups.demos.Chat", "-props", "udp.xml", "-port", "7800"]
+    assert redact_command(arguments) == arguments
+    assert "swordfish" not in redact_command([*arguments, "-pswordfish"])[-1]
 
 
 def test_other_arguments_are_kept():

@@ -77,8 +77,15 @@ _BANNER_SWITCH = re.compile(r"(?:enable|disable|acknowledge\w*|require-enter-key
 _BLOCKS = (("-----BEGIN", "-----END"), ("---- BEGIN", "---- END"), ("<!--", "-->"), ("/*", "*/"))
 _OPEN_QUOTE = re.compile(r'[\s=]"(?:[^"\\]|\\.)*\\?$')
 _QUOTE = re.compile(r'(?<!\\)"')
-_PLAIN_ARGUMENT = re.compile(r"--[\w-]{1,40}|\.{0,2}/[\w./-]+")
-"""Matches the name of a long option or a file path, neither of which is a secret."""
+_PLAIN_ARGUMENT = re.compile(
+    r"--[\w-]{1,40}|\.{0,2}/[\w./-]+"
+    r"|-(?:path|peers?|period|pidfile|ports?|prefix|print|profile|properties|props|proto|protocol)"
+)
+"""Matches the name of a long option or a file path, neither of which is a secret.
+
+Java and Go programs have long options with one dash. Those that begin with ``-p`` must be listed, because
+any other word may be a password that is attached to ``-p``.
+"""
 _STRUCTURE = re.compile(r"[\s!#{}\[\];]*|\s*(?:exit|end|quit|return|EOF|\[\w+\]|/[\w/-]+|</?\w+/?>)\s*")
 
 
