@@ -22,6 +22,7 @@ pytestmark = [
     pytest.mark.skipif(not all(map(shutil.which, TOOLS)), reason="needs iptables and nftables installed"),
 ]
 IGMP, PORT, MULTICAST = "host-firewall-igmp", "host-firewall-cluster-port", "host-firewall-multicast"
+REPLIES = "host-firewall-replies"
 
 
 def packet(protocol, source, destination, **more):
@@ -40,7 +41,15 @@ def ring(prefix):
     }
 
 
+def reply(source, destination):
+    """Return the log line of a dropped SSDP reply, and a reply to another ephemeral port."""
+    line = f"[81.1] DROP IN=eth0 OUT= SRC={source} DST={destination} LEN=99 PROTO=UDP SPT=1900 DPT=48211\n"
+    return line, {Direction.IN: packet(17, source, destination, source_port=1900, destination_port=50000)}
+
+
 TRAFFIC = {
+    "IPv4 reply": reply("10.0.0.1", "10.0.0.2"),
+    "IPv6 reply": reply(ip_address("fe80::1").exploded, ip_address("fe80::2").exploded),
     "IGMP": ("", {
         Direction.IN: packet(2, "10.0.0.1", "224.0.0.1", message_type=0x11),
         Direction.OUT: packet(2, "10.0.0.2", "224.0.0.22", message_type=0x22),
@@ -98,17 +107,20 @@ def run(stage, command):
             ],
         ),
         (PORT, "IPv6 ring", ["ip6tables -t mangle -A INPUT -p udp -j DROP", "ip6tables -P OUTPUT DROP"]),
+        (REPLIES, "IPv4 reply", ["iptables -P INPUT DROP", chain("inet own", "in", "input")]),
+        (REPLIES, "IPv6 reply", ["ip6tables -P INPUT DROP", chain("inet own", "in", "input")]),
     ],
 )
 def test_commands_let_the_traffic_pass_and_undo_restores_the_drop(stage, key, traffic, rules):
-    config, packets = TRAFFIC[traffic]
+    text, packets = TRAFFIC[traffic]
 
     def passes():
         return all(stage.passed(direction, [one])[0] for direction, one in packets.items())
 
     stage.set_rules(())
     run(stage, "\n".join(rules))
-    facts = [*read(config, "corosync.conf").facts]
+    evidence = read(text, "dmesg", host=OWN) if key == REPLIES else read(text, "corosync.conf")
+    facts = [*evidence.facts]
     for number, command in enumerate(("iptables-save -c", "ip6tables-save -c", "nft list ruleset")):
         facts += read(run(stage, command), f"listing{number}", host=OWN, command=command).facts
     (cause,) = (cause for cause in diagnose(facts) if cause.key == key)
