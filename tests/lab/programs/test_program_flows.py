@@ -136,11 +136,12 @@ def test_a_fault_is_located(opened, name):
     [
         ("sub", "iptables -A INPUT -p udp -m comment --comment 'a b' -j DROP", "sub", "-A INPUT -p udp"),
         ("sub", NFT, "sub", "udp dport 5000 drop"),
+        ("sub", f"iptables -A INPUT -p udp --dport 53 -m u32 --u32 0=0 -j DROP; {NFT}", "sub", "5000 drop"),
         ("sub", "iptables-legacy -A INPUT -p igmp -j DROP", "sw1", "-p igmp"),
         ("pub", "iptables -A OUTPUT -d 224.0.0.0/4 -j DROP", "pub", "-A OUTPUT"),
         ("sub", "sysctl net.ipv4.conf.all.rp_filter=1; ip route add blackhole 10.77.0.1", "sub", "rp_filter"),
     ],
-    ids=["iptables", "nft", "queries", "sender", "rp_filter"],
+    ids=["iptables", "nft", "unrelated unsupported rule", "queries", "sender", "rp_filter"],
 )
 def test_a_filter_that_a_program_installs_is_named(opened, node, command, device, detail):
     with opened(FLAT) as lab:
@@ -149,6 +150,15 @@ def test_a_filter_that_a_program_installs_is_named(opened, node, command, device
         start(lab, "pub", "send --period 10")
         lab.sleep(400)
     assert_loss(lab, device, detail)
+
+
+def test_a_rule_that_a_program_installs_on_a_router_is_named(opened):
+    with opened(ROUTED) as lab:
+        lab.routers["r1"].run("sh", "-ec", "PATH=$PATH:/usr/sbin; iptables -A FORWARD -o eth1 -j DROP")
+        start(lab, "sub", RECEIVE)
+        start(lab, "pub", "send")
+        lab.sleep(10)
+    assert_loss(lab, "r1", "-A FORWARD -o eth1")
 
 
 def test_a_wrong_source_is_not_blamed_on_the_router_that_lacks_the_join(opened):

@@ -74,17 +74,19 @@ def drops_tool_datagram(case: TracedDatagram, name: str, direction: Direction) -
 
 
 def drops_routed_datagram(case: TracedDatagram, ingress: PlanHost, egress: PlanHost, receiver: str) -> str:
-    """Return the rule from a router's ``linux`` commands that drops the datagram on its way to ``receiver``.
+    """Return the rule of a router that drops the datagram on its way to ``receiver``.
 
     Return an empty string if no rule is known to do so, for example because a program may have changed them.
     """
-    plan, router = case.scene.plan, ingress.owner
-    if router not in plan.linux_hosts or describe_programs(case, router):
+    router = ingress.owner
+    has_planned_rules = router in case.scene.plan.linux_hosts and not describe_programs(case, router)
+    if not has_planned_rules and not case.is_observed:
         return ""
     from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError  # noqa: PLC0415  most routers have no rules
-    from multicast_harness._internal.plan.router_rules import RouterFirewall, commands_at  # noqa: PLC0415
+    from .lab_hosts.loaded_rules import loaded_firewall  # noqa: PLC0415
 
-    firewall = RouterFirewall(plan, router, commands_at(plan, router, case.at_s))
+    if (firewall := loaded_firewall(case, router)) is None:
+        return ""
     # The trace does not know whether a unicast datagram is a reply.
     states = (State.ESTABLISHED, State.NEW) if case.stream.cast is Cast.UNICAST else (State.NEW,)
     case = replace(case, destination=receiver)
@@ -125,14 +127,19 @@ def drops_reports(case: TracedDatagram, name: str) -> str | None:
 
 def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet: Packet) -> str | None:
     host = case.scene.hosts[name]
+    is_recorded = case.is_observed and case.recorded_filters(host.owner) is not None
     # For other streams, ``lab_hosts.findings`` applies the diagnosis of the host's state.
-    # The trace of an observed datagram already has the recorded rules and the interface.
-    lacks_rules = case.scene.hosts[host.owner].init and not host.firewall
-    if lacks_rules or (case.program and describe_changers(case, name)):
+    if is_recorded or case.scene.hosts[host.owner].init or (case.program and describe_changers(case, name)):
         from .lab_hosts.loaded_rules import find_loaded_rule  # noqa: PLC0415  most hosts have no Linux state
 
-        if rule := find_loaded_rule(case, host, direction, packet):
+        rule = find_loaded_rule(case, host, direction, packet)
+        if rule or is_recorded:
             return rule
+    return _planned_rule(case, host, direction, packet)
+
+
+def _planned_rule(case: TracedDatagram, host: PlanHost, direction: Direction, packet: Packet) -> str | None:
+    """Like ``drops_datagram``, but evaluate only the ``firewall`` that the scenario specifies."""
     if not host.firewall:
         return ""
     from multicast_harness._internal.net.protocols.firewall.host import HostFirewall  # noqa: PLC0415  most hosts have no firewall
@@ -149,7 +156,7 @@ def _dropping_rule(case: TracedDatagram, name: str, direction: Direction, packet
         return None
     if ruling.passes:
         return "" if ruling.is_certain else None
-    changers = describe_changers(case, name)
+    changers = describe_changers(case, host.name)
     return f"{ruling.by}, unless {changers} changed the rules" if changers else ruling.by
 
 

@@ -216,6 +216,9 @@ def explain_reverse_path_drop(case: TracedDatagram, source: str) -> str:
     sender = case.scene.plan.host_with(address)
     if sender is not None and case.scene.routes.lacks_route(host, sender):
         why = f"reverse path filtering is strict (rp_filter=1) and there is no route to {case.named(source)}"
+    filters = case.recorded_filters(host.owner)
+    if filters is not None and filters.is_unroutable(host.interface, source):
+        return why
     changers = describe_changers(case, host.name)
     return f"{why}, unless {changers} changed these settings" if changers else why
 
@@ -300,10 +303,9 @@ def trace_unanswered_queries(case: TracedDatagram, querier: str, group: str = ""
         queries = f"queries for {group}" if group else "queries"
         if rule is None:
             no_answer = f"{receiver} may not receive the {queries} from {named}"
-            yield possible_cause(
-                f"{no_answer}; {trace_firewall(case.scene.hosts[receiver])}",
-                statement=f"{no_answer}, because it has firewall rules that could not be evaluated",
-            )
+            statement = f"{no_answer}, because it has firewall rules that could not be evaluated"
+            planned = trace_firewall(case.scene.hosts[receiver])
+            yield possible_cause(f"{no_answer}; {planned}" if planned else statement, statement=statement)
         elif rule:
             yield root_cause(f"the firewall on {receiver} drops the {queries} from {named} (rule: {rule})")
         elif ignored := _why_ignored(case, None, querier) or trace_linux_state(case, receiver):

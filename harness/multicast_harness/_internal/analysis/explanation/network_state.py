@@ -346,7 +346,9 @@ class NetworkState:
         if block := self._block(cable, at_s):
             state = "negotiating LACP" if block.is_only_negotiation else "blocked by spanning tree"
             return f"{state} at {block.name} since {format_time(max(block.since_s, 0.0))}"
-        for end in (cable.near, cable.far) if self.plan.native_trees else ():
+        if not self.plan.native_trees:
+            return ""
+        for end in (cable.near, cable.far):
             status, since_s = self.port_status(format_end(end), "", at_s)
             if status is PortStatus.BLOCKING:
                 since = format_time(round(since_s, 1)) if since_s else "the start"
@@ -442,10 +444,12 @@ class NetworkState:
             is_reset = kind is ActionKind.LINK_DOWN or step.action.text.startswith(SPANNING_TREE_PREFIX)
             if kind in _LINKS and is_reset and ends & set(step.action.ends):
                 blocks.clear()
-            for end in ends.intersection(block.ends) if block else ():
+            if block is None:
+                continue
+            for end in ends.intersection(block.ends):
                 if kind is ActionKind.RESTORE:
                     blocks.pop(end, None)
-                elif block and kind is not ActionKind.TOPOLOGY_CHANGE:
+                elif kind is not ActionKind.TOPOLOGY_CHANGE:
                     blocks[end] = block
         return next(iter(blocks.values()), None)
 

@@ -316,13 +316,13 @@ def trace_missing_sources(case: TracedDatagram, switch: str) -> Iterator[Evidenc
     wants_sources = config is not None and not config.any_source_in_ssm and source_specific(case.stream.group)
     if not wants_sources or not case.stream.source_specific:
         return
-    for reason in trace_older_querier(case, switch):
+    if reason := trace_older_querier(case, switch):
         yield reason
         yield trace_ignored_any_source_join(case, switch)
 
 
-def trace_older_querier(case: TracedDatagram, switch: str) -> Iterator[Evidence]:
-    """Yield an explanation if a querier in a switch's network makes the receiver omit its sources."""
+def trace_older_querier(case: TracedDatagram, switch: str) -> Evidence:
+    """Name the querier in a switch's network that makes the receiver omit its sources, or return ""."""
     domain = case.scene.domain(switch)
     for device in case.scene.queriers():
         place = device if device in case.scene.switches else case.scene.hosts[device].switch
@@ -334,11 +334,11 @@ def trace_older_querier(case: TracedDatagram, switch: str) -> Iterator[Evidence]
             and not trace_silent_querier(case, device)
         ):
             version = f"{case.protocol.upper()}v{querier.version}"
-            yield root_cause(
+            return root_cause(
                 f"{device} sends {version} queries, so {case.receiver} omits the sources from its reports",
                 rules.OLDER_QUERIER[case.protocol],
             )
-            return
+    return ""
 
 
 # --- queries that have stopped ------------------------------------------------------------------------------

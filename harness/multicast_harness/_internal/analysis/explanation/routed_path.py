@@ -262,5 +262,5 @@ def _trace_omitted_sources(case: TracedDatagram, egress: PlanHost) -> Iterator[E
         yield root_cause(f"{case.receiver} joins {case.group} without a source")
     elif version < dialect.records_version:
         yield root_cause(f"{case.receiver} uses {dialect.name}v{version}, whose reports have no sources")
-    else:
-        yield from trace_older_querier(case, egress.switch)
+    elif older_querier := trace_older_querier(case, egress.switch):
+        yield older_querier

@@ -22,6 +22,7 @@ from multicast_harness._internal.plan.types.impairment import without_redundant_
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, End, PlanStream
 from multicast_harness._internal.scenario.profiles import DataPlane
 from ..observations.model import Igmp, TableUpdate
+from ..observations.multicast import FiltersSeen
 from ..observations.phrases import format_time
 from ..observations.switch_log import Tables
 from .bonds import headers_of, message_headers
@@ -129,6 +130,19 @@ class TracedDatagram:
     def program(self) -> str:
         """Return the program that sends the datagram, or an empty string for a plain stream."""
         return next((tool.program for tool in self.scene.plan.tools if tool.name == self.stream.name), "")
+
+    @property
+    def is_observed(self) -> bool:
+        """Return whether the stream stands for a datagram of a user program that the lab has observed."""
+        return self.stream.number == self.scene.history.observed_stream
+
+    def recorded_filters(self, node: str) -> FiltersSeen | None:
+        """Return the packet filters that a lab has recorded for a node at the traced time, or None."""
+        log = self.scene.history.multicast.get(node)
+        if log is None:
+            return None
+        # The time of an observed datagram is exact, even if the trace tries the tables of a nearby time.
+        return log.filters_at(self.stream.start_s if self.is_observed else self.at_s)
 
     @property
     def fragments(self) -> tuple[int, ...]:

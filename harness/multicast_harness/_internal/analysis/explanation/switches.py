@@ -225,9 +225,9 @@ class _PortRules:
         yield from self._since(line)
         case = self._case
         is_learned = self._port not in self._config.static_router_ports
-        for query in case.queries(self._switch, port=self._port)[-1:]:
-            if is_learned and case.scene.device_with(query.source) == case.receiver:
-                yield root_cause(f"{case.receiver} has sent queries, so its port receives all groups")
+        queries = case.queries(self._switch, port=self._port)
+        if is_learned and queries and case.scene.device_with(queries[-1].source) == case.receiver:
+            yield root_cause(f"{case.receiver} has sent queries, so its port receives all groups")
 
     def _over_port_limit(self, line: TableUpdate) -> Finding:
         limit = count(self._config.most_groups_per_port, "group")

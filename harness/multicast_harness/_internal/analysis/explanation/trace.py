@@ -212,8 +212,8 @@ def explain_down_link(
         return sentences(scene, f"kronosnet link {number} has been removed from the configuration")
     cause = _knet_tracer(case, cluster).trace_link_failure(link, node, peer).cause
     changes = history.tools.knet.link_changes(cluster.number, node, peer, number, at_s)
-    if down := next((change for change in changes[-1:] if not change.up), None):
-        effect = f"{node} marked kronosnet link {number} to {peer} as down at {format_time(down.at_s)}"
+    if changes and not changes[-1].up:
+        effect = f"{node} marked kronosnet link {number} to {peer} as down at {format_time(changes[-1].at_s)}"
     else:
         effect = f"kronosnet link {number} from {node} to {peer} has not come up"
     return with_chassis_names(scene, with_port_names(scene, sentences(scene, cause, effect)))
@@ -397,7 +397,9 @@ def _cable_hop(case: TracedDatagram, cable: DirectedLink) -> Hop:
 def _blocked_ports(case: TracedDatagram) -> list[str]:
     """Return the ports between switches that a native spanning tree blocks at the traced time."""
     scene = case.scene
-    ends = [end for link in scene.plan.links for end in (link.a, link.b)] if scene.plan.native_trees else []
+    if not scene.plan.native_trees:
+        return []
+    ends = [end for link in scene.plan.links for end in (link.a, link.b)]
     ports = (f"{switch}:{port}" for switch, port in ends)
     return [port for port in ports if scene.port_status(port, "", case.at_s)[0] is PortStatus.BLOCKING]
 

@@ -112,6 +112,8 @@ class History:
         self.programs = ProgramLog()
         self.multicast: dict[str, MulticastLog] = {}
         """The flows and sockets of each host that has run user programs."""
+        self.observed_stream: int | None = None
+        """The number of the stream that ``with_datagram`` has added."""
         self.connections = ConnectionLog()
         self.port_states: list[PortState] = []
         self.queue_loads: list[QueueLoad] = []
@@ -312,7 +314,8 @@ class History:
     ) -> History:
         """Return a copy for ``plan`` and another stream, which has sent one datagram to its watchers."""
         other = copy(self)
-        vars(other).pop("send_times", None)
+        other.observed_stream = stream.number
+        vars(other).pop("send_times", None)  # the cached value belongs to the original plan
         other.plan = replace(
             plan, streams=(*plan.streams, stream), duration_s=max(plan.duration_s, stream.stop_s)
         )

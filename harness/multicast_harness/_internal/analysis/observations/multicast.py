@@ -123,6 +123,10 @@ class FiltersSeen(MulticastRecord):
     unroutable: tuple[str, ...] = ()
     discards: int = 0
 
+    def is_unroutable(self, interface: str, source: str) -> bool:
+        """Return whether reverse path filtering is known to reject a source on an interface."""
+        return f"{interface} {source}" in self.unroutable
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MulticastFlow:

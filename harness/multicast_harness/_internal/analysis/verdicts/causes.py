@@ -8,6 +8,7 @@ from itertools import pairwise
 
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.plan.types.model import End
+from multicast_harness._internal.plan.types.tools import PlanTool
 from ..explanation.firewalls import drops_datagram
 from ..explanation.model import Explanation, HopKind
 from ..explanation.network_state import NetworkState
@@ -56,20 +57,29 @@ def _related_traces(history: History, first: Violation) -> Iterator[Explanation]
         if tool.name == stream.name:
             for other, sender, receiver in tool.related_packets(stream, pair.sender, pair.receiver):
                 yield explain(history, other, sender, receiver, first.at_s)
-            if tool.program == "corosync":  # a fault between any two members holds up the whole ring
-                together_s = history.clusters.together_s(tool.number, pair.receiver, pair.sender)
-                at_s = max(first.at_s, together_s) + tool.uneven_s
-                members = history.clusters.members(tool.number, pair.receiver, at_s)
-                for sender, receiver in pairwise((*members, *members[:1])) if len(members) > 2 else ():
-                    yield explain(history, stream, sender, receiver, at_s)
+            if tool.program == "corosync":
+                yield from _ring_traces(history, tool, first)
+
+
+def _ring_traces(history: History, cluster: PlanTool, first: Violation) -> Iterator[Explanation]:
+    """Trace a message from each member to the next, because a fault between any two holds up the ring."""
+    pair = first.pair
+    together_s = history.clusters.together_s(cluster.number, pair.receiver, pair.sender)
+    at_s = max(first.at_s, together_s) + cluster.uneven_s
+    members = history.clusters.members(cluster.number, pair.receiver, at_s)
+    if len(members) <= 2:  # the related packets have covered both directions
+        return
+    for sender, receiver in pairwise((*members, members[0])):
+        yield explain(history, pair.stream, sender, receiver, at_s)
 
 
 def explain_duplicates(history: History, pair: Pair, at_s: float) -> str:
     """Name the link that duplicates the frames between two hosts. Return "" if there is none."""
     scene = NetworkState(history, at_s)
-    # A tool also gets two replies if its request is duplicated.
-    directions = [(pair.sender, pair.receiver), (pair.receiver, pair.sender)]
-    for sender, receiver in directions[:1] if pair.stream in history.plan.streams else directions:
+    directions = [(pair.sender, pair.receiver)]
+    if pair.stream not in history.plan.streams:  # a tool also gets two replies if its request is duplicated
+        directions.append((pair.receiver, pair.sender))
+    for sender, receiver in directions:
         for hop in explain(history, pair.stream, sender, receiver, at_s).hops:
             impairments, _ = scene.impairments(End(device=hop.device, port=hop.port), at_s)
             if hop.kind is HopKind.CABLE and hop.cause and any(item.duplicate for item in impairments):

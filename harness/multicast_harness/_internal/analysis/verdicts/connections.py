@@ -17,7 +17,9 @@ def evaluate_connections(history: History, expectation: ExpectConnections) -> Fi
     entry = next((entry for entry in history.plan.connections if entry.name == expectation.name), None)
     time = phrases.format_time(expectation.at_s)
     at = f"{expectation.name} at {time}"
-    pairs = [pair for pair in (entry.pairs if entry else ()) if pair not in expectation.excepted]
+    pairs = []
+    if entry is not None:
+        pairs = [pair for pair in entry.pairs if pair not in expectation.excepted]
     verb = "cannot" if expectation.must_fail else "can"
     expected = f"{at}: {phrases.count(len(pairs), 'pair')} {verb} connect"
     failed = history.connections.failed(expectation.name, expectation.at_s)

@@ -76,7 +76,9 @@ class _Replay:
         activity, mode = self.activity, self._mode
         activity.lacked_querier |= not self._queriers
         activity.lacked_router_port |= not self._routers
-        for group in self._changed if self._ports else ():
+        if not self._ports:
+            return
+        for group in self._changed:
             members = self._members[group]
             has_others = bool(self._ports - members - self._routers)
             prunes = mode is not None and mode.snooping

@@ -1,4 +1,4 @@
-"""Evaluate the firewall rules that a node has loaded through its settings, its commands or its boot."""
+"""Evaluate the firewall rules that a node has loaded through its settings, commands, programs or boot."""
 
 from __future__ import annotations
 
@@ -12,34 +12,40 @@ from multicast_harness._internal.plan.types.model import PlanHost
 from ..subject import TracedDatagram
 
 
-def find_loaded_rule(case: TracedDatagram, host: PlanHost, direction: Direction, packet: Packet) -> str:
-    """Return the rule that certainly drops a packet, or an empty string."""
-    if (firewall := _loaded_firewall(case, host.owner)) is None:
-        return ""
-    packets = [replace(packet, interface=host.interface)]
-    if _runs_programs(case, host.owner) or not has_only_rules(case.scene.plan, host.owner):
-        # The node may have moved its address to another interface, such as a bridge.
+def find_loaded_rule(
+    case: TracedDatagram, host: PlanHost, direction: Direction, packet: Packet
+) -> str | None:
+    """Return the rule that certainly drops a packet, or an empty string.
+
+    Return None if the rules are unknown or cannot be evaluated.
+    """
+    if (firewall := loaded_firewall(case, host.owner)) is None:
+        return None
+    # The node may have moved its address to another interface, such as a bridge.
+    may_have_moved = _runs_programs(case, host.owner) or not has_only_rules(case.scene.plan, host.owner)
+    if may_have_moved and not case.is_observed:
         packets = firewall.on_possible_interfaces(packet, direction)
+    else:
+        packets = [replace(packet, interface=host.interface)]
     try:
         verdicts = [firewall.evaluate(each, direction=direction) for each in packets]
     except UnsupportedRuleError:
-        return ""
+        return None
     return "" if any(verdict.passes for verdict in verdicts) else verdicts[0].by
 
 
 def find_fragment_filter(case: TracedDatagram, host: PlanHost) -> str:
     """Return the rule against fragments that an incoming datagram meets, or an empty string."""
-    firewall = _loaded_firewall(case, host.owner)
+    firewall = loaded_firewall(case, host.owner)
     packet = replace(case.to_packet(case.fragments), interface=host.interface)
     return "" if firewall is None else firewall.fragment_filter(packet)
 
 
-def _loaded_firewall(case: TracedDatagram, node: str) -> RouterFirewall | None:
+def loaded_firewall(case: TracedDatagram, node: str) -> RouterFirewall | None:
     """Return the rules of a node at the traced time, or None if they are unknown."""
     if not _runs_programs(case, node):
         return firewall_at(case.scene.plan, node, case.at_s)
-    log = case.scene.history.multicast.get(node)
-    if log is None or (seen := log.filters_at(case.at_s)) is None:
+    if (seen := case.recorded_filters(node)) is None:
         return None
     commands = []
     for tool, text in zip(seen.tools, seen.rules, strict=False):

@@ -1,7 +1,7 @@
 """Trace one observed datagram of a program.
 
-The datagram becomes a stream for ``trace.explain``, in a plan that has the recorded firewalls of its two
-hosts. The observations on these hosts then replace the first and the last hop.
+The datagram becomes a stream for ``trace.explain``. The observations on its two hosts then replace the first
+and the last hop.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ from ipaddress import IPv4Address, ip_address
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Membership
-from multicast_harness._internal.analysis.observations.multicast import FiltersSeen, FlowSeen
-from multicast_harness._internal.analysis.observations.program_log import ProgramLog
+from multicast_harness._internal.analysis.observations.multicast import FlowSeen
+from multicast_harness._internal.net.protocols.effects import FilterMode
+from multicast_harness._internal.net.wire.datagrams import UDP_HEADER
 from multicast_harness._internal.net.wire.membership import is_automatic
-from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.plan.types.model import Cast, End, PlanHost, PlanStream
 from ..model import Explanation, Hop, HopKind
 from ..network_state import NetworkState
@@ -28,7 +28,6 @@ from .sockets import JOIN_DELAY_S, explain_membership, explain_sockets, membersh
 MAX_TRANSIT_S = 2.0
 """The time for which a datagram that no hop is known to drop may still be on its way."""
 _TRANSIT_S = 0.02
-_UDP_HEADER = 8
 
 
 class ObservedDatagram:
@@ -117,47 +116,37 @@ class ObservedDatagram:
             protocol=sent.protocol,
             port=sent.port,
             source_port=sent.source_port,
-            source_specific=any(sources.startswith("include") for sources in self._joined.values()),
+            source_specific=any(sources.mode is FilterMode.INCLUDE for sources in self._joined.values()),
             senders=(self.origin.name,),
             receivers=(self.target.name,) if is_automatic(group) else (),
             watchers=(self.target.name,),
             period_s=period_s,
-            size=sent.size if sent.port else sent.size - _UDP_HEADER,
+            size=sent.size if sent.port else sent.size - UDP_HEADER.size,
             ttl=sent.ttl,
             start_s=sent.at_s,
             stop_s=sent.at_s + period_s / 2,
         )
         plan = self._history.plan
-        plan = replace(plan, hosts=tuple(map(self._as_observed, plan.hosts)))
-        history = self._history.with_datagram(plan, stream, self._joins(stream), has_arrived=has_arrived)
-        # The trace doubts the filters of a host with programs, which is unnecessary if they were recorded.
-        history.programs = ProgramLog()
-        for execution in self._history.programs.executions:
-            seen = self._filters(execution.started.host)
-            if seen is None or not (seen.rules or seen.unroutable):
-                history.programs.executions.append(execution)
-        return history, stream
+        observed = {
+            self.origin.name: self._with_source(self.origin),
+            self.target.name: self._observed_target(),
+        }
+        plan = replace(plan, hosts=tuple(observed.get(host.name, host) for host in plan.hosts))
+        return self._history.with_datagram(plan, stream, self._joins(stream), has_arrived=has_arrived), stream
 
-    def _filters(self, host: str) -> FiltersSeen | None:
-        """Return the recorded filters of the sender or the receiver, or None if they are unknown."""
-        is_end = host in {self.sent.host, self._log.host}
-        return self._history.multicast[host].filters_at(self.sent.at_s) if is_end else None
+    def _observed_target(self) -> PlanHost:
+        """Return the receiving interface, corrected where the observations contradict the plan."""
+        target = self.target
+        filters = self._log.filters_at(self.sent.at_s)
+        if filters is not None and not filters.unroutable and self.has_arrived():
+            target = replace(target, strict_reverse_path=False)
+        if self._joined and not target.managed:  # its rules may name a bridge or a bond
+            reached = self._interfaces_reached(target.owner, MAX_TRANSIT_S)
+            joined = max(self._joined, key=lambda name: (name in reached, name != "lo"))
+            target = replace(target, interface=joined)
+        return target
 
-    def _as_observed(self, host: PlanHost) -> PlanHost:
-        if (seen := self._filters(host.owner)) is not None:
-            rules = zip(seen.tools, seen.rules, strict=False)
-            firewall = tuple(FirewallCommand(tool=tool, arguments=(), text=text) for tool, text in rules)
-            host = replace(host, firewall=firewall)
-            if self.has_arrived() and not seen.unroutable:
-                host = replace(host, strict_reverse_path=False)
-        if host.name == self.target.name and not host.managed:  # its rules may name a bridge or a bond
-            reached = self._interfaces_reached(host.owner, MAX_TRANSIT_S)
-            joined = max(
-                self._joined, key=lambda name: (name in reached, name != "lo"), default=host.interface
-            )
-            host = replace(host, interface=joined)
-        if self.origin is None or host.name != self.origin.name:
-            return host
+    def _with_source(self, host: PlanHost) -> PlanHost:
         source = ip_address(self.sent.source)
         if isinstance(source, IPv4Address):
             return replace(host, address=source)
@@ -165,9 +154,11 @@ class ObservedDatagram:
 
     def _joins(self, stream: PlanStream) -> Iterator[Membership]:
         """Yield the membership of each observed host at each of its samples."""
+        if is_automatic(stream.group):
+            return
         for name, log in self._history.multicast.items():
             node = self.target.name if log is self._log else name
-            for sample in () if is_automatic(stream.group) else log.samples:
+            for sample in log.samples:
                 is_member = self.sent.group in sample.groups
                 if not 0 < sample.at_s - stream.start_s <= JOIN_DELAY_S:
                     yield Membership(at_s=sample.at_s, node=node, stream=stream.number, joined=is_member)
@@ -185,7 +176,9 @@ class ObservedDatagram:
 
     def _interfaces_reached(self, host: str, within_s: float, *, outgoing: bool = False) -> list[str]:
         sent, log = self.sent, self._history.multicast.get(host)
-        records = (log.sent if outgoing else log.arrived).get(sent.channel, []) if log else []
+        if log is None:
+            return []
+        records = (log.sent if outgoing else log.arrived).get(sent.channel, [])
         return [
             seen.interface
             for seen in records
@@ -231,7 +224,7 @@ class ObservedDatagram:
         reached = [
             name for name in self._interfaces_reached(self._log.host, MAX_TRANSIT_S) if name in self._joined
         ]
-        if not reached or any(f"{name} {sent.source}" not in filters.unroutable for name in reached):
+        if not reached or not all(filters.is_unroutable(name, sent.source) for name in reached):
             return ""
         return (
             "drops the datagram because reverse path filtering (rp_filter) is on, and it has no route to "
@@ -245,7 +238,8 @@ class ObservedDatagram:
             if stop and stop.kind is not HopKind.SWITCH and stop.rule != MEMBERSHIP_RULE:
                 yield stop.cause
             yield hops[-1].cause
-            yield from (hop.cause for hop in hops if has_arrived and self._may_corrupt(hop))
+            if has_arrived:
+                yield from (hop.cause for hop in hops if self._may_corrupt(hop))
         elif has_arrived:
             yield f"the datagram reached {self._log.host}, and its records show no reason for a drop there"
         elif stop is hops[0]:

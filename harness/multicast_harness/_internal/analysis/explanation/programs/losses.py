@@ -7,6 +7,7 @@ that explains its membership or its socket.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from ipaddress import ip_address
@@ -51,7 +52,10 @@ def find_losses(history: History, at_s: float, hosts: Collection[str] = ()) -> l
         if is_selected and (datagram := _last_datagram(scene, records, receiver.host, until_s)):
             candidates.append((datagram, records, receiver, until_s))
     candidates.sort(key=lambda candidate: candidate[0].has_arrived())
-    losses = list(filter(None, (_find_loss(scene, *candidate) for candidate in candidates[:_MAX_TRACES])))
+    losses = []
+    for datagram, records, receiver, until_s in candidates[:_MAX_TRACES]:
+        if loss := _find_loss(scene, datagram, records, receiver, until_s):
+            losses.append(loss)
     silent = (loss for loss in explain_silence(scene, at_s) if not hosts or loss.receiver in hosts)
     losses += islice(silent, _MAX_LOSSES)
     losses.sort(key=lambda loss: (loss.receiver not in hosts, loss.stopped_at is None))
@@ -66,12 +70,10 @@ def _expected_flows(history: History, at_s: float) -> Iterator[tuple[list[FlowSe
     for sender in history.multicast.values():
         for channel in sender.sent:
             records = _own_records(sender, channel)
+            if not records:
+                continue
             for receiver in history.multicast.values():
-                if (
-                    not records
-                    or receiver is sender
-                    or _is_stream(history, channel, sender.host, receiver.host)
-                ):
+                if receiver is sender or _is_stream(history, channel, sender.host, receiver.host):
                     continue
                 if (until_s := _waits_until(receiver, channel, at_s)) is not None:
                     yield records, receiver, until_s
@@ -227,8 +229,11 @@ def _find_random_loss(
     """Report the missing datagrams of a flow whose last datagram has passed a lossy hop."""
     lossy = next((hop for hop in found.hops if hop.passes is None and not hop.unknown), None)
     sent = sum(seen.count for seen in records)
-    arrivals = receiver.arrived[records[0].channel]
-    arrived = sum(seen.count for seen in arrivals if seen.source == records[0].source)
+    arrivals: Counter[str] = Counter()  # a bridge and its port both count the same datagram
+    for seen in receiver.arrived[records[0].channel]:
+        if seen.source == records[0].source:
+            arrivals[seen.interface] += seen.count
+    arrived = max(arrivals.values())
     if lossy is None or receiver.missed or arrived >= sent:
         return None
     counts = f"{arrived} of the {sent} datagrams have reached {receiver.host}"

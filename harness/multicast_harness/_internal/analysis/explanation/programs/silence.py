@@ -114,9 +114,6 @@ def _find_obstacle(scene: NetworkState, datagram: ObservedDatagram, sender: Mult
         receiver=datagram.target.name,
         at_s=at_s,
     )
-    rule = drops_datagram(case, origin.name, Direction.OUT)
-    return (
-        f"the firewall on {sender.host} drops outgoing datagrams to {stream.name} (rule: {rule})"
-        if rule
-        else ""
-    )
+    if rule := drops_datagram(case, origin.name, Direction.OUT):
+        return f"the firewall on {sender.host} drops outgoing datagrams to {stream.name} (rule: {rule})"
+    return ""

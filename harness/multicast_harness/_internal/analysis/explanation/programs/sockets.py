@@ -15,6 +15,8 @@ from multicast_harness._internal.analysis.observations.multicast import (
     SocketsSeen,
 )
 from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.analysis.observations.switch_log import read_filter
+from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
 from multicast_harness._internal.net.wire.membership import is_automatic
 from multicast_harness._internal.text import abbreviate, count
 
@@ -24,9 +26,10 @@ _UNREAD_S = 2.0
 _MAX_LISTED = 4
 
 
-def memberships_at(log: MulticastLog, group: str, at_s: float) -> dict[str, str]:
+def memberships_at(log: MulticastLog, group: str, at_s: float) -> dict[str, SourceFilter]:
     """Return the source filter of each interface on which a host was a member of a group."""
-    return log.sample_at(at_s).joined(group) or log.sample_at(at_s + JOIN_DELAY_S).joined(group)
+    joined = log.sample_at(at_s).joined(group) or log.sample_at(at_s + JOIN_DELAY_S).joined(group)
+    return {interface: read_filter(text) for interface, text in joined.items()}
 
 
 def explain_membership(log: MulticastLog, datagram: FlowSeen) -> str:
@@ -39,15 +42,13 @@ def explain_membership(log: MulticastLog, datagram: FlowSeen) -> str:
         return _explain_missing_join(log, group, at_s)
     if set(joined) == {"lo"}:
         return f"has joined {group} only on the loopback interface"
-    for source_filter in joined.values():
-        mode, *sources = source_filter.split() or ["exclude"]
-        if (datagram.source in sources) == (mode == "include"):
-            return ""
-    if mode == "exclude":
+    filters = list(joined.values())
+    if any(source_filter.passes(ip_address(datagram.source)) for source_filter in filters):
+        return ""
+    if filters[0].mode is FilterMode.EXCLUDE:
         return f"blocks the source {datagram.source} in its membership of {group}"
-    return (
-        f"accepts {group} only from {abbreviate(sources, _MAX_LISTED)}, but the source is {datagram.source}"
-    )
+    sources = abbreviate(list(map(str, filters[0].sources)), _MAX_LISTED)
+    return f"accepts {group} only from {sources}, but the source is {datagram.source}"
 
 
 def _explain_missing_join(log: MulticastLog, group: str, at_s: float) -> str:
@@ -69,7 +70,7 @@ def explain_sockets(log: MulticastLog, datagram: FlowSeen) -> str:
     before, after = log.sample_at(datagram.at_s), log.sample_after(datagram.at_s)
     if not channel.port:
         return ""
-    if matching_sockets(before, channel) or matching_sockets(after, channel):
+    if _matching_sockets(before, channel) or _matching_sockets(after, channel):
         return _explain_backlog(log, channel, after)
     if bound := [each.address for each in before.sockets if each.port == channel.port]:
         addresses = abbreviate(bound, _MAX_LISTED)
@@ -78,7 +79,7 @@ def explain_sockets(log: MulticastLog, datagram: FlowSeen) -> str:
     return f"has no socket on UDP port {channel.port} (its UDP ports: {ports})"
 
 
-def matching_sockets(sample: SocketsSeen, channel: Channel) -> list[BoundSocket]:
+def _matching_sockets(sample: SocketsSeen, channel: Channel) -> list[BoundSocket]:
     """Return the sockets whose address and port match a channel. An IPv6 socket can also receive IPv4."""
     addresses = {channel.group, "::", "::" if ":" in channel.group else "0.0.0.0"}  # noqa: S104  nothing is bound
     return [each for each in sample.sockets if each.port == channel.port and each.address in addresses]
@@ -86,11 +87,11 @@ def matching_sockets(sample: SocketsSeen, channel: Channel) -> list[BoundSocket]
 
 def _explain_backlog(log: MulticastLog, channel: Channel, sample: SocketsSeen) -> str:
     """Describe unread or dropped datagrams, unless one socket keeps up. Other sockets may only send."""
-    sockets = matching_sockets(sample, channel)
+    sockets = _matching_sockets(sample, channel)
     queued = min((each.queued for each in sockets), default=0)
     if queued and sample.paused:
         return f"does not read its socket on port {channel.port}, because the program is paused"
-    earlier = matching_sockets(log.sample_at(sample.at_s - _UNREAD_S), channel)
+    earlier = _matching_sockets(log.sample_at(sample.at_s - _UNREAD_S), channel)
     drops = min((each.drops for each in sockets), default=0)
     if drops > min((each.drops for each in earlier), default=0):
         reason = "because its receive buffer is full" if queued else "for wrong checksums or lack of space"

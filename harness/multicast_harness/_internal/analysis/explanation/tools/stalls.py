@@ -66,9 +66,10 @@ def _trace(case: TracedDatagram, cluster: PlanCorosync, size: int) -> LinkTrace:
     if transport is Transport.KNET:
         return KnetTracer(case, cluster).trace_message()
     wire = between_cluster_interfaces(case)
+    assert wire.tracer is not None
     hops = (
         tool_sender_hop(case, wire),
-        *(wire.tracer(wire) if wire.tracer else ()),
+        *wire.tracer(wire),
         receiver_hop(networks(wire)[-1][0], unwanted="", reached=True, delivered=False),
     )
     return LinkTrace(hops=hops, cause=next((hop.cause for hop in hops if hop.passes is False), ""))

@@ -184,16 +184,21 @@ def announce(interface: str) -> None:
 
 def overflows() -> int:
     """Return how many datagrams the UDP sockets in this namespace have dropped on buffer overflow."""
-    found = 0
-    for name, family in (("snmp", "Udp:"), ("snmp6", "Udp6RcvbufErrors")):
-        path = Path("/proc/thread-self/net") / name
-        lines = path.read_text(encoding="ascii").splitlines() if path.exists() else []
-        rows = [line.split() for line in lines if line.startswith(family)]
-        if name == "snmp6":
-            found += sum(int(row[1]) for row in rows)
-        elif len(rows) == 2:
-            found += int(rows[1][rows[0].index("RcvbufErrors")])
-    return found
+    return snmp_counter("Udp", "RcvbufErrors")
+
+
+def snmp_counter(protocol: str, name: str) -> int:
+    """Return the sum of a protocol's IPv4 and IPv6 counters in this namespace."""
+    rows = _read_rows("snmp", f"{protocol}:")
+    total = int(rows[1][rows[0].index(name)]) if rows else 0
+    return total + sum(int(value) for _, value in _read_rows("snmp6", f"{protocol}6{name}"))
+
+
+def _read_rows(file: str, prefix: str) -> list[list[str]]:
+    path = Path("/proc/thread-self/net", file)
+    if not path.exists():
+        return []
+    return [line.split() for line in path.read_text(encoding="ascii").splitlines() if line.startswith(prefix)]
 
 
 def frames_received(interfaces: Iterable[str]) -> int:

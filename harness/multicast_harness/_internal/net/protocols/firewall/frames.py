@@ -6,8 +6,9 @@ The frames come from the harness's own state machines or from a lab's kernel, so
 from __future__ import annotations
 
 from collections.abc import Sequence
-from ipaddress import IPv4Address, IPv6Address
+from ipaddress import IPv4Address, IPv6Address, ip_address
 
+from multicast_harness._internal.net.wire.datagrams import UDP_HEADER, parse_fragment
 from multicast_harness._internal.net.wire.membership import Address
 from .packet import TCP, UDP, Packet, State
 
@@ -18,7 +19,6 @@ Linux would pick a port from 32768 to 60999.
 """
 _ETHERTYPE_IPV4 = b"\x08\x00"
 _ETHERNET_HEADER = 14
-_IPV6_FRAGMENT = 44
 _IPV4_HEADER, _IPV6_HEADER, _FRAGMENT_HEADER = 20, 40, 8
 
 
@@ -53,30 +53,18 @@ def datagram_from_frame(frame: bytes) -> Packet | None:
 
     The sizes of the other fragments follow from the UDP header. Return None for a later fragment.
     """
-    packet = bytes(frame[_ETHERNET_HEADER:])
-    source: Address
-    destination: Address
-    if frame[12:14] == _ETHERTYPE_IPV4:
-        source, destination = IPv4Address(packet[12:16]), IPv4Address(packet[16:20])
-        protocol, hops, size = packet[9], packet[8], int.from_bytes(packet[2:4], "big")
-        header, offset = (packet[0] & 0x0F) * 4, int.from_bytes(packet[6:8], "big") & 0x1FFF
-    else:
-        source, destination = IPv6Address(packet[8:24]), IPv6Address(packet[24:40])
-        protocol, hops, size = packet[6], packet[7], _IPV6_HEADER + int.from_bytes(packet[4:6], "big")
-        header, offset = _IPV6_HEADER, 0
-        if protocol == _IPV6_FRAGMENT and len(packet) > header:
-            protocol, offset = packet[header], int.from_bytes(packet[header + 2 : header + 4], "big") >> 3
-            header += _FRAGMENT_HEADER
-    if offset:
+    first = parse_fragment(bytes(frame[_ETHERNET_HEADER:]))
+    if first is None or first.offset:
         return None
-    source_port, port, length = (
-        int.from_bytes(packet[at : at + 2], "big") for at in range(header, header + 6, 2)
-    )
-    sizes = [size]
-    carried = size - header
-    if protocol == UDP and 0 < carried < length:
+    source_port, port, length = UDP_HEADER.unpack_from(first.payload.ljust(UDP_HEADER.size, b"\0"))
+    header, carried = first.header_length, first.length
+    sizes = [header + carried]
+    if first.protocol == UDP and 0 < carried < length:
         sizes = [header + min(carried, length - start) for start in range(0, length, carried)]
-    return udp_packet(source, destination, port, hops, sizes, source_port=source_port, protocol=protocol)
+    source, target = ip_address(first.source), ip_address(first.destination)
+    return udp_packet(
+        source, target, port, first.ttl, sizes, source_port=source_port, protocol=first.protocol
+    )
 
 
 def udp_packet(

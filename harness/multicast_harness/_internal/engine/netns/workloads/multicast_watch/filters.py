@@ -62,7 +62,7 @@ def list_legacy_rules() -> Iterator[tuple[str, str]]:
     """Like ``list_nftables_rules``, but for the legacy iptables."""
     for family in ("ip", "ip6"):
         if _read(THREAD_PROC_NET / f"{family}_tables_names"):
-            yield f"{family}tables-restore", _list(f"{family}tables-legacy-save")
+            yield f"{family}tables-legacy-restore", _list(f"{family}tables-legacy-save")
 
 
 def find_unroutable(arrivals: Iterable[tuple[str, bytes]]) -> Iterator[str]:
@@ -80,14 +80,6 @@ def find_unroutable(arrivals: Iterable[tuple[str, bytes]]) -> Iterator[str]:
                 netlink.ask(HEADER.pack(HEADER.size + len(body), _RTM_GETROUTE, NLM_F_REQUEST, 0, 0) + body)
             except RefusedError:
                 yield f"{interface} {socket.inet_ntoa(source)}"
-
-
-def count_discards() -> int:
-    """Return the number of packets that the kernel has refused to send, for example because of a rule."""
-    names, values, *_ = map(str.split, _read(THREAD_PROC_NET / "snmp").splitlines())
-    words = _read(THREAD_PROC_NET / "snmp6").split()
-    counters = dict(zip(names + words[::2], values + words[1::2], strict=True))
-    return int(counters["OutDiscards"]) + int(counters.get("Ip6OutDiscards", 0))
 
 
 def _list(*argv: str) -> str:

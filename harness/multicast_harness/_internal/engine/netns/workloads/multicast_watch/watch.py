@@ -23,21 +23,17 @@ from multicast_harness._internal.engine.netns.linux.netlink import (
     NotificationsLostError,
     RefusedError,
 )
+from multicast_harness._internal.engine.netns.linux.sockets import snmp_counter
 from multicast_harness._internal.engine.netns.recording.clock import Clock
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.sockets.bpf import DATA_TO_GROUPS, OUTGOING_CONTROL_FRAMES
 from multicast_harness._internal.net.sockets.loop import Alarm, Loop
 from multicast_harness._internal.net.sockets.packet import Tap
 from multicast_harness._internal.net.sockets.packet_ring import PacketRing
+from multicast_harness._internal.net.wire import ethernet
 from multicast_harness._internal.plan.types.model import Action, Cast, ExpectProgram, Plan
 from ..traffic import Enter
-from .filters import (
-    concerns_ip_tables,
-    count_discards,
-    find_unroutable,
-    list_legacy_rules,
-    list_nftables_rules,
-)
+from .filters import concerns_ip_tables, find_unroutable, list_legacy_rules, list_nftables_rules
 from .flows import FlowCounter
 from .sockets import SocketTables
 
@@ -45,7 +41,6 @@ _NFNLGRP_NFTABLES = 7
 _RULES_PORT, _DROPS_PORT = 0x7F000001, 0x7F000002
 """Netlink port IDs above all process IDs. Random IDs would change the random timers of a seeded lab."""
 _GROUP_MACS = (b"\x01\x00\x5e", b"\x33\x33")
-_ETHERNET_HEADER = 14
 _FIRST_SAMPLE_S = 0.25
 _SAMPLE_BACKOFF = 4
 """The factor by which the interval between samples grows after the start of a program."""
@@ -202,7 +197,7 @@ class _HostWatch:
                 tools=tuple(tool for tool, _ in rules),
                 rules=tuple(text for _, text in rules),
                 unroutable=tuple(find_unroutable(self.flows.sources())),
-                discards=count_discards() if rules else 0,
+                discards=snmp_counter("Ip", "OutDiscards") if rules else 0,
             )
         self._lab.emit(record)
 
@@ -217,7 +212,7 @@ class _HostWatch:
         try:
             for index, frame in read_drops(self._drops):
                 if frame.startswith(_GROUP_MACS):
-                    self.flows.add(time.time_ns(), index, True, frame[_ETHERNET_HEADER:])
+                    self.flows.add(time.time_ns(), index, True, frame[ethernet.HEADER.size :])
         except NotificationsLostError:
             self.flows.missed += 1
 
