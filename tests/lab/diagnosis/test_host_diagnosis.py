@@ -5,7 +5,7 @@ from multicast_harness import explain, run_scenario
 from multicast_harness._internal import caches
 from multicast_harness._internal.analysis.explanation import HopKind
 from multicast_harness._internal.analysis.explanation.text import format_hops
-from multicast_harness._internal.analysis.observations.model import HostChecked
+from multicast_harness._internal.analysis.observations.host_checks import HostChecked
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.stored_runs import evaluate_folder

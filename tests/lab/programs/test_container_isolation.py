@@ -5,7 +5,7 @@ from pathlib import PurePath
 
 import pytest
 from multicast_harness import LabFailure, open_lab, run_scenario
-from multicast_harness._internal.analysis.observations.model import KILLED_WITH_PROCESS_1
+from multicast_harness._internal.analysis.observations.program_records import KILLED_WITH_PROCESS_1
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.common.programs import ProgramStartError
 from multicast_harness._internal.errors import ExitCode

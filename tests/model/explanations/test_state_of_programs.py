@@ -6,7 +6,8 @@ The model runs the network, and the tests add the records of the programs.
 import pytest
 from multicast_harness._internal.analysis.explanation import explain, lines
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import Igmp, ProgramStarted
+from multicast_harness._internal.analysis.observations.model import Igmp
+from multicast_harness._internal.analysis.observations.program_records import ProgramStarted
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.plan.build import build_all
 

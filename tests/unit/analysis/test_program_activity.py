@@ -1,14 +1,13 @@
 """An unmet expectation about a program shows the program's output and the steps in every report."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
-    Ended,
+from multicast_harness._internal.analysis.observations.model import Ended, StepExecuted
+from multicast_harness._internal.analysis.observations.program_log import format_output
+from multicast_harness._internal.analysis.observations.program_records import (
     ProgramExited,
     ProgramOutput,
     ProgramStarted,
-    StepExecuted,
 )
-from multicast_harness._internal.analysis.observations.program_log import format_output
 from multicast_harness._internal.analysis.verdicts.judge import judge, overall
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.plan.build import build_all

@@ -1,8 +1,8 @@
 """The ``programs`` section: planning, the checks before a run, stored secrets and verdicts."""
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
-    Ended,
+from multicast_harness._internal.analysis.observations.model import Ended
+from multicast_harness._internal.analysis.observations.program_records import (
     ProgramExited,
     ProgramOutput,
     ProgramStarted,

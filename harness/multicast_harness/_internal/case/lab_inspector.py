@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ..analysis.observations.model import HostChecked
+from ..analysis.observations.host_checks import HostChecked
 from ..collect.namespace import list_namespace_state
 from ..site.flows import Flow
 

@@ -11,8 +11,8 @@ from typing import get_args
 
 import pytest
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
-    ConnectionsProbed,
+from multicast_harness._internal.analysis.observations.host_checks import ConnectionsProbed
+from multicast_harness._internal.analysis.observations.program_records import (
     ProgramExited,
     ProgramOutput,
     ProgramStarted,

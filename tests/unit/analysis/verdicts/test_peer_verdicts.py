@@ -3,12 +3,8 @@
 from itertools import permutations
 
 import pytest
-from multicast_harness._internal.analysis.observations.model import (
-    ConnectionsProbed,
-    ToolEnded,
-    ToolReplies,
-    ToolStatistics,
-)
+from multicast_harness._internal.analysis.observations.host_checks import ConnectionsProbed
+from multicast_harness._internal.analysis.observations.model import ToolEnded, ToolReplies, ToolStatistics
 
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,

@@ -2,7 +2,7 @@
 
 import pytest
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramStarted
+from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramStarted
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.analysis.verdicts.programs import evaluate_program
 from multicast_harness._internal.plan.build import build_all

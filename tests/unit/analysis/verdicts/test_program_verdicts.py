@@ -2,7 +2,7 @@
 
 import pytest
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.program_records import (
     OUTPUT_LIMIT_EXCEEDED,
     ProgramExited,
     ProgramOutput,

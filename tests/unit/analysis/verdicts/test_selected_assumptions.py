@@ -4,11 +4,8 @@ from dataclasses import replace
 
 import pytest
 from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.analysis.observations.model import (
-    ClusterLost,
-    ProgramStarted,
-    UserspaceRouting,
-)
+from multicast_harness._internal.analysis.observations.model import ClusterLost, UserspaceRouting
+from multicast_harness._internal.analysis.observations.program_records import ProgramStarted
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.analysis.verdicts.model import result_assumptions
 from multicast_harness._internal.assumptions import AssumptionCode

@@ -11,13 +11,11 @@ from pathlib import Path
 
 import pytest
 from multicast_harness import run_scenario
-from multicast_harness._internal.analysis.observations.model import (
-    HostDisturbance,
+from multicast_harness._internal.analysis.observations.model import HostDisturbance, Record, ToolCrashed
+from multicast_harness._internal.analysis.observations.program_records import (
     ProgramExited,
     ProgramOutput,
     ProgramStarted,
-    Record,
-    ToolCrashed,
 )
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import Status

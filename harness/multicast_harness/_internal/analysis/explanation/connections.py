@@ -17,7 +17,7 @@ from multicast_harness._internal.net.wire.mld import ALL_NODES
 from multicast_harness._internal.plan.types.connections import PlanConnections
 from multicast_harness._internal.plan.types.model import ActionKind, Cast, PlanHost, PlanStream
 from ..observations.history import History
-from ..observations.model import NeighbourFault
+from ..observations.host_checks import NeighbourFault
 from ..observations.phrases import format_time
 from .configured_names import with_port_names
 from .firewalls import drops_datagram, trace_firewall, trace_linux_state

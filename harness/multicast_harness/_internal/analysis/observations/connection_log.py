@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from .model import ConnectionsProbed, NeighbourFault
+from .host_checks import ConnectionsProbed, NeighbourFault
 
 _DIGITS = 6
 

@@ -19,23 +19,20 @@ from multicast_harness._internal.plan.workloads.send_times import SendTimes
 from .boots import BootError, BootRecord
 from .cluster_log import ClusterLog, continue_numbers
 from .connection_log import ConnectionLog
+from .host_checks import ConnectionsProbed, HostChecked, NeighbourFault
 from .membership import MembershipLog
 from .model import (
     VIRTUAL_TIME_BUFFER_S,
     Arrived,
-    ConnectionsProbed,
     Ended,
-    HostChecked,
     HostDisturbance,
     Igmp,
     Membership,
     Mode,
-    NeighbourFault,
     NodeBooted,
     NodeReset,
     Phase,
     PortState,
-    ProgramRecord,
     Queried,
     QueueLoad,
     ReassemblyState,
@@ -53,6 +50,7 @@ from .model import (
 from .multicast import MulticastLog, MulticastRecord
 from .probe_log import ToolLog
 from .program_log import ProgramLog
+from .program_records import ProgramRecord
 from .schedule import first_due, near
 from .spans import Spans, normalise
 from .switch_log import SwitchLog

@@ -11,14 +11,12 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.net.protocols.causes import NO_CAUSE, Cause
 from .boots import BootRecord
+from .host_checks import ConnectionsProbed, HostChecked, NeighbourFault
 from .multicast import MulticastRecord
+from .program_records import ProgramRecord
 
 VIRTUAL_TIME_BUFFER_S = 30.0
 """How long a virtual-time lab buffers arrivals and losses, because each report costs many system calls."""
-
-OUTPUT_LIMIT_EXCEEDED = "exceeded the output limit"
-KILLED_BY_RESET = "was killed by a reset of its node"
-KILLED_WITH_PROCESS_1 = "was killed by the exit of its node's process 1"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -459,112 +457,6 @@ class ReassemblyState:
     host: str
     version: int
     full: bool
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ConnectionsProbed:
-    """The result of probing the ``connections`` entry ``name``. The probe began at ``at_s``.
-
-    Each item of ``failed`` is a sender followed by the receivers that it did not reach, separated by spaces.
-    """
-
-    at_s: float
-    name: str
-    failed: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class NeighbourFault:
-    """A problem that a lab found on a host after the connection probe that began at ``at_s`` had failed.
-
-    ``problem`` is "missing" if the host should have ``address`` but does not, and "unresolved" if its
-    neighbour entry has no MAC address. It is "stale" if the entry's ``mac`` belongs to no host that has the
-    address. It is "diverted" if a switch sends that MAC address to another host that also has it.
-    ``mac_owner`` is the wrong host to which the MAC address belongs, if any.
-    """
-
-    at_s: float
-    host: str
-    address: str
-    problem: str
-    mac: str = ""
-    mac_owner: str = ""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class HostChecked:
-    """The diagnosis of a host's kernel state at ``at_s`` for a stream that was being lost at that time.
-
-    ``incoming`` and ``outgoing`` are the plan's names for the host's interfaces on the stream's path. The
-    sender has no incoming interface, and the receiver has no outgoing interface. ``fault`` is "firewall",
-    "rp-filter", "route", "ttl" or "membership", or empty if the areas in ``checked`` show no fault.
-    """
-
-    at_s: float
-    host: str
-    stream: int
-    sender: str
-    incoming: str = ""
-    outgoing: str = ""
-    checked: tuple[str, ...] = ()
-    fault: str = ""
-    finding: str = ""
-    remedy: str = ""
-    is_certain: bool = False
-    is_routed: bool = False
-    """Whether a multicast route forwards the stream between the two interfaces."""
-    changes_ttl: bool = False
-    """Whether a firewall rule may change the TTL of a packet."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ProgramRecord:
-    """Base class for the records of a user program on one host."""
-
-    at_s: float
-    program: str
-    host: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ProgramStarted(ProgramRecord):
-    """A user program was started. Secrets have been removed from ``command``."""
-
-    command: str
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ProgramOutput(ProgramRecord):
-    """A line of output from a user program.
-
-    A ``partial`` line has no newline yet. The next record of the same stream repeats and continues its text.
-    ``stderr`` is set only if the program's two output streams are separate.
-    """
-
-    text: str
-    partial: bool = False
-    stderr: bool = False
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class SignalIncomplete(ProgramRecord):
-    """A user program was killed or paused, but the lab could not identify all of its descendants."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ProgramExited(ProgramRecord):
-    """A user program exited. If it was killed by a signal, ``status`` is the negated signal number.
-
-    ``problem`` is empty if the exit was requested or permitted.
-    """
-
-    status: int
-    problem: str = ""
-
-    @property
-    def exceeded_limit(self) -> bool:
-        """Whether the lab killed the program because it printed too much."""
-        return self.problem.startswith(OUTPUT_LIMIT_EXCEEDED)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -10,8 +10,9 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.terminal import replace_unprintable, strip_sequences
 from multicast_harness._internal.text import count
-from .model import ProgramExited, ProgramOutput, ProgramRecord, ProgramStarted, SignalIncomplete, StepExecuted
+from .model import StepExecuted
 from .phrases import format_time
+from .program_records import ProgramExited, ProgramOutput, ProgramRecord, ProgramStarted, SignalIncomplete
 
 _WIDTH = 200
 _LAST_LINES = 8

@@ -21,6 +21,7 @@ from multicast_harness._internal.errors import Problem, ScenarioError, write_err
 from multicast_harness._internal.net.protocols.causes import Cause
 from .boots import BootError, BootFinished, JournalLine
 from .causes import parse_cause
+from .host_checks import ConnectionsProbed, HostChecked, NeighbourFault
 from .model import (
     Arrived,
     ClusterFormed,
@@ -31,29 +32,22 @@ from .model import (
     ClusterReload,
     ClusterReloadRejected,
     ClusterStartFailed,
-    ConnectionsProbed,
     Ended,
     FencingReady,
-    HostChecked,
     HostDisturbance,
     Igmp,
     Membership,
     Mode,
-    NeighbourFault,
     NodeBooted,
     NodeReset,
     Phase,
     PortState,
-    ProgramExited,
-    ProgramOutput,
-    ProgramStarted,
     Queried,
     QueueLoad,
     ReassemblyState,
     Record,
     Remark,
     Sent,
-    SignalIncomplete,
     Started,
     StepExecuted,
     TableUpdate,
@@ -66,6 +60,7 @@ from .model import (
     UserspaceRouting,
 )
 from .multicast import FiltersSeen, FlowSeen, SocketsSeen
+from .program_records import ProgramExited, ProgramOutput, ProgramStarted, SignalIncomplete
 from .stored_causes import stored_sentence
 
 KINDS: dict[str, type[Record]] = {

@@ -10,9 +10,14 @@ from itertools import islice
 from multicast_harness._internal.plan.types.model import ActionKind, ExpectProgram
 from multicast_harness._internal.plan.types.programs import ProgramCheck, ProgramOperation
 from ..observations.history import History
-from ..observations.model import KILLED_BY_RESET, KILLED_WITH_PROCESS_1, ProgramExited, ProgramOutput
 from ..observations.phrases import format_time, names
 from ..observations.program_log import Execution, describe_activity, find_output, format_output, format_status
+from ..observations.program_records import (
+    KILLED_BY_RESET,
+    KILLED_WITH_PROCESS_1,
+    ProgramExited,
+    ProgramOutput,
+)
 from .finding import Finding
 from .model import Status
 

@@ -13,7 +13,7 @@ from multicast_harness._internal.plan.types.model import Cast, Plan, PlanStream
 
 if TYPE_CHECKING:
     from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage
-    from multicast_harness._internal.analysis.observations.model import HostChecked
+    from multicast_harness._internal.analysis.observations.host_checks import HostChecked
 
 
 class HostInspector(Protocol):

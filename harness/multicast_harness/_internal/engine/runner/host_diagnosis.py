@@ -11,7 +11,7 @@ from pathlib import Path
 from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage
 from multicast_harness._internal.analysis.explanation.trace import unexplained_passages
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import HostChecked
+from multicast_harness._internal.analysis.observations.host_checks import HostChecked
 from ..common.inspection import HostInspector, inspected_hosts, inspected_streams, state_file
 
 

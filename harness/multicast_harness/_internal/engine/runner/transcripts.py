@@ -11,12 +11,8 @@ from types import TracebackType
 from typing import Self, TextIO
 
 from multicast_harness._internal.analysis.observations.boots import JournalLine
-from multicast_harness._internal.analysis.observations.model import (
-    ProgramOutput,
-    ProgramStarted,
-    Record,
-    ToolOutputLine,
-)
+from multicast_harness._internal.analysis.observations.model import Record, ToolOutputLine
+from multicast_harness._internal.analysis.observations.program_records import ProgramOutput, ProgramStarted
 from multicast_harness._internal.analysis.observations.record import Recorder
 from multicast_harness._internal.errors import write_error
 from multicast_harness._internal.plan.types.model import Plan

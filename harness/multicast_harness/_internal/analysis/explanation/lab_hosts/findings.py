@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.analysis.observations.model import HostChecked
+from multicast_harness._internal.analysis.observations.host_checks import HostChecked
 from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.plan.types.routing import stays_on_link

@@ -6,7 +6,8 @@ import re
 from collections.abc import Callable, Mapping
 from typing import assert_never
 
-from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramOutput, Record
+from multicast_harness._internal.analysis.observations.model import Record
+from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramOutput
 from multicast_harness._internal.engine.common.programs import (
     Advance,
     Call,

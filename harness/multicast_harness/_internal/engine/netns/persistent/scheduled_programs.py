@@ -6,13 +6,9 @@ import signal
 from collections.abc import Mapping
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import (
-    ProgramExited,
-    ProgramStarted,
-    Record,
-    Remark,
-)
+from multicast_harness._internal.analysis.observations.model import Record, Remark
 from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramStarted
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.programs import (
     ProgramSettings,

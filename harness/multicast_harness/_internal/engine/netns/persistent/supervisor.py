@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import (
+from multicast_harness._internal.analysis.observations.program_records import (
     KILLED_BY_RESET,
     KILLED_WITH_PROCESS_1,
     OUTPUT_LIMIT_EXCEEDED,

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from ipaddress import ip_address
 
-from multicast_harness._internal.analysis.observations.model import NeighbourFault
+from multicast_harness._internal.analysis.observations.host_checks import NeighbourFault
 from multicast_harness._internal.net.sockets.rtnetlink import dump, parse_attributes
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan

@@ -12,8 +12,9 @@ from collections.abc import Callable
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.analysis.observations.model import ProgramExited, ProgramStarted, Record
+from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.multicast import FiltersSeen, SocketsSeen
+from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramStarted
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.guest import is_guest_kernel
 from multicast_harness._internal.engine.netns.linux.drop_log import read_drops, subscribe_to_drops
