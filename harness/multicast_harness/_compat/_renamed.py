@@ -763,17 +763,20 @@ RENAMED_SINCE_E6DBEE6: dict[str, dict[str, str]] = {
         "named_origins": "matched_interfaces_and_sources",
     },
     "net.protocols.firewall.packet": {"kind_of": "address_type"},
-    "net.protocols.firewall.rules": {
-        "FirewallRule.can_matter": "is_relevant",
+    "net.protocols.firewall.packet_state": {
         "PacketState.leave_untracked": "disable_tracking",
         "PacketState.meets": "matches",
         "PacketState.piece": "fragment",
         "PacketState.take_over": "reassemble",
-        "Passage": "PacketState",
-        "Ruleset.bases": "base_chains",
-        "Ruleset.rule": "evaluate",
+    },
+    "net.protocols.firewall.rules": {
+        "FirewallRule.can_matter": "is_relevant",
+        "PacketState": "net.protocols.firewall.packet_state:PacketState",
+        "Passage": "net.protocols.firewall.packet_state:PacketState",
+        "Ruleset": "net.protocols.firewall.ruleset:Ruleset",
         "Ruling": "FirewallVerdict",
     },
+    "net.protocols.firewall.ruleset": {"Ruleset.bases": "base_chains", "Ruleset.rule": "evaluate"},
     "net.protocols.forwarding": {
         "Forwarding.forget": "reset",
         "Forwarding.hosts_have_answered": "skip_grace_period",

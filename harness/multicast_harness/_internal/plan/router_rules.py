@@ -17,10 +17,10 @@ from ..net.protocols.firewall.rules import (
     MAX_RULES,
     Action,
     FirewallVerdict,
-    Ruleset,
     TooManyRulesError,
     UnsupportedRuleError,
 )
+from ..net.protocols.firewall.ruleset import Ruleset
 from ..site.linux_commands import firewall_call, is_legacy
 from .types.devices import FirewallCommand, HostCommand
 from .types.model import ActionKind, Plan

@@ -9,7 +9,7 @@ from multicast_harness._internal.net.protocols.firewall import packet_sets
 from multicast_harness._internal.net.protocols.firewall.difference import compare_tables
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet, State
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 
 from tests.unit.changes.change_check.host_files import HOST, blamed
 

@@ -25,7 +25,7 @@ from multicast_harness._internal.ingest.site_network.assumptions import ignored_
 from multicast_harness._internal.ingest.site_network.builder import build_network
 from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.devices import VlanFilter

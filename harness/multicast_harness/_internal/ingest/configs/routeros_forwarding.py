@@ -25,11 +25,11 @@ from multicast_harness._internal.net.protocols.firewall.rules import (
     Action,
     Chain,
     FirewallRule,
-    Ruleset,
     TooManyRulesError,
     UnsupportedRuleError,
 )
 from multicast_harness._internal.net.protocols.firewall.rules import Tables as FirewallTables
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.net.wire.membership import Address
 from .base.line_coverage import LineCoverage
 from .switches.routeros_firewall import parse_filter_menu, parse_nat_menu

@@ -10,7 +10,8 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.firewall.packet import OwnAddress
 from multicast_harness._internal.net.protocols.firewall.packet_state import IpSet
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_tables, parse_rules
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.firewall import Table

@@ -21,12 +21,8 @@ from multicast_harness._internal.net.protocols.firewall.outcomes import (
 )
 from multicast_harness._internal.net.protocols.firewall.packet import INTERFACE, Direction, OwnAddress, Packet
 from multicast_harness._internal.net.protocols.firewall.packet_state import FlowContext, IpSet
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    IP_HOOKS,
-    ChainResult,
-    Ruleset,
-    TooManyRulesError,
-)
+from multicast_harness._internal.net.protocols.firewall.rules import IP_HOOKS, TooManyRulesError
+from multicast_harness._internal.net.protocols.firewall.ruleset import ChainResult, Ruleset
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.linux_commands import LinuxCommand
 from multicast_harness._internal.site.openings import ChainAddress

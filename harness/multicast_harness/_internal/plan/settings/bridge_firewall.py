@@ -24,7 +24,7 @@ from multicast_harness._internal.net.protocols.firewall.conditions import Field,
 from multicast_harness._internal.net.protocols.firewall.loading import load_doubts, load_ruleset
 from multicast_harness._internal.net.protocols.firewall.outcomes import BRIDGED_HOOKS, TooManyRulesError
 from multicast_harness._internal.net.protocols.firewall.packet import State
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.firewall import ForwardFirewall
 from multicast_harness._internal.secrets import redact

@@ -28,7 +28,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     Direction,
     Packet,
 )
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.settings.firewall import (
     read_rules,

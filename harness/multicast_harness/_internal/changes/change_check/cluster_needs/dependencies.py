@@ -34,7 +34,8 @@ from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.net.protocols.firewall.outcomes import Extent, FlowContext, exact_verdict
 from multicast_harness._internal.net.protocols.firewall.packet import IGMP, TCP, Direction, Packet, State
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.site.devices import vlan_subject
 from multicast_harness._internal.site.port_index import member_vlans
 from ..line_diff import Unverified

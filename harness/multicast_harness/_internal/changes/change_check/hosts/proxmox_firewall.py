@@ -36,7 +36,7 @@ from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction, Packet
 from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
 from ..blame import Culprit

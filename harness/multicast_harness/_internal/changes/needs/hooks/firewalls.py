@@ -12,7 +12,8 @@ from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.protocols.firewall.loading import load_ruleset
 from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, chain_results
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, OwnAddress, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, TooManyRulesError
+from multicast_harness._internal.net.protocols.firewall.rules import TooManyRulesError
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.site.host_files import StartupCommand
 from multicast_harness._internal.site.linux_commands import LinuxCommand, firewall_call

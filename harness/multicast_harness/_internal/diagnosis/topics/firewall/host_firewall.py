@@ -40,7 +40,8 @@ from multicast_harness._internal.net.protocols.firewall.outcomes import (
     source_translation,
 )
 from multicast_harness._internal.net.protocols.firewall.packet import UDP, Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.rules import Ruleset, modified_fields
+from multicast_harness._internal.net.protocols.firewall.rules import modified_fields
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.firewall import PORT_FIELDS, Table, tested_ranges

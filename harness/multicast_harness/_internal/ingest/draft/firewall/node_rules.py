@@ -22,13 +22,8 @@ from multicast_harness._internal.net.protocols.firewall.conditions import (
 )
 from multicast_harness._internal.net.protocols.firewall.outcomes import matched_interfaces_and_sources
 from multicast_harness._internal.net.protocols.firewall.packet import ICMP, INTERFACE, TCP, Direction
-from multicast_harness._internal.net.protocols.firewall.rules import (
-    LOCAL_HOOKS,
-    Action,
-    Effect,
-    FirewallRule,
-    Ruleset,
-)
+from multicast_harness._internal.net.protocols.firewall.rules import LOCAL_HOOKS, Action, Effect, FirewallRule
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.firewall import IP_TOOLS, Table, may_drop
 from multicast_harness._internal.site.names import source_device

@@ -26,7 +26,8 @@ from .outcomes import BRIDGED_HOOKS
 from .packet import ICMP, ICMPV6, IGMP, TCP, UDP, Direction, Packet, State
 from .packet_sets import Packets, PacketSets, TooComplexError
 from .packet_state import PacketState
-from .rules import Action, Chain, Effect, FirewallRule, Ruleset, TooManyRulesError, UnknownAction
+from .rules import Action, Chain, Effect, FirewallRule, TooManyRulesError, UnknownAction
+from .ruleset import Ruleset
 from .set_matching import Matcher
 from .set_walk import SetWalk, Step
 

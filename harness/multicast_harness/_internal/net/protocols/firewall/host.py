@@ -10,7 +10,8 @@ from functools import lru_cache
 
 from .commands import Command
 from .packet import Direction, OwnAddress, Packet
-from .rules import FirewallVerdict, Ruleset, UnsupportedRuleError
+from .rules import FirewallVerdict, UnsupportedRuleError
+from .ruleset import Ruleset
 
 _RULESETS = 64
 """The number of distinct parsed rulesets to cache.

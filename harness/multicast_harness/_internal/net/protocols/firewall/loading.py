@@ -13,7 +13,8 @@ from .nft_statements import expand_variables
 from .nft_validation import NftValidator
 from .packet import INTERFACE
 from .placement import misplaced_rules, placement_doubts
-from .rules import IP_FAMILIES, Ruleset, Tables, UnsupportedRuleError, loops
+from .rules import IP_FAMILIES, Tables, UnsupportedRuleError, loops
+from .ruleset import Ruleset
 
 if TYPE_CHECKING:
     from .commands import Command

@@ -19,15 +19,13 @@ from .packet_state import FlowContext, IpSet, PacketState
 from .rules import (
     HOOKS,
     MAX_RULES,
-    ChainResult,
     Effect,
     FirewallRule,
     FirewallVerdict,
-    PacketWalk,
-    Ruleset,
     TooManyRulesError,
     UnsupportedRuleError,
 )
+from .ruleset import ChainResult, PacketWalk, Ruleset
 
 __all__ = [
     "BRIDGED_HOOKS",

@@ -16,17 +16,8 @@ from .nft import Nft
 from .nft_sets import with_definitions
 from .nft_statements import Statement
 from .placement import misplaced_rules
-from .rules import (
-    Action,
-    Chain,
-    Effect,
-    FirewallRule,
-    Ruleset,
-    Tables,
-    UnknownAction,
-    UnsupportedRuleError,
-    loops,
-)
+from .rules import Action, Chain, Effect, FirewallRule, Tables, UnknownAction, UnsupportedRuleError, loops
+from .ruleset import Ruleset
 
 
 class Problem(NamedTuple):
