@@ -308,8 +308,6 @@ class NeedsCheck:
         """Yield a remaining fault of the memberships, which a broken cluster has not proved harmless."""
         if not any(change.latest.name == QUORUM and change.is_repaired for change in self.comparison.changes):
             return
-        if _firewall_texts(self.old) == _firewall_texts(self.new):
-            return  # Another repair, such as turning snooping off, relies on flooding deliberately.
         for change in self.comparison.changes:
             if change.latest.name == MEMBERSHIPS and change.is_faulty and change.is_only_listed:
                 remedy = "allow the queries and reports in the firewall"
@@ -456,10 +454,3 @@ def cluster_file_name(old: Site, new: Site) -> str:
     configurations = (*new.devices, *old.devices)
     with_cluster = [configuration for configuration in configurations if configuration.device.cluster]
     return with_cluster[0].ledger.source
-
-
-def _firewall_texts(state: SiteState) -> dict[str, list[str]]:
-    texts = {}
-    for name, firewall in state.firewalls.items():
-        texts[name] = [file.text for file in firewall.originals] if firewall else []
-    return texts

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 import sys
 from collections import Counter
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from ipaddress import IPv4Network, IPv6Network, ip_address
@@ -31,6 +31,7 @@ from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.build import build
+from multicast_harness._internal.plan.resolve.device_names import domain_name
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.plan.types.expected import ExpectQueries, Origin
 from multicast_harness._internal.plan.types.model import Plan
@@ -198,13 +199,23 @@ class MulticastDelivery:
         if self._state.firewall(connection.receiver) is None:
             return None
         result = self._result(connection)
-        if result is None or not result.unfiltered.registered:
+        if result is None:
+            return None
+        registered = result.unfiltered.registered.difference(self._domains_without_snooping())
+        if not registered:
             return None
         cause = result.filters.get(connection.receiver)
-        has_lapsed = not result.unfiltered.registered.isdisjoint(result.filtered.unregistered)
+        has_lapsed = not registered.isdisjoint(result.filtered.unregistered)
         if cause is not None and cause.is_certain and (has_lapsed or result.filtered.losses):
             return ConnectionOutcome(Health.BROKEN, cause.reason, place=cause.place)
         return ConnectionOutcome()
+
+    def _domains_without_snooping(self) -> Iterator[str]:
+        """Yield the VLANs in which a switch does not snoop. Its simulated querier still records members."""
+        for name, switch in self._state.switches.items():
+            for vlan in self._state.setting.vlans:
+                if switch.device.snooping.in_vlan(vlan).state.is_on is False:
+                    yield domain_name(name, vlan)
 
     def has_querier(self, connection: Connection) -> bool:
         """Return whether the simulation of a connection's subnet contains a querier."""
