@@ -186,8 +186,12 @@ class ChangeReport:
         if not self.needs_boot or not any(section.is_failed for section in self._predicted_sections):
             return []
         reason = "the cluster has a fault unless an unevaluated file removes it"
-        remedy = next(item.remedy for item in self.result.unverified if isinstance(item, BootDoubt))
-        return [BootDoubt(file="", reason=reason, remedy=remedy)]
+        return [BootDoubt(file="", reason=reason, remedy=self._boot_remedy)]
+
+    @property
+    def _boot_remedy(self) -> str:
+        """The next step for the unevaluated files. It advises a boot only if none has been attempted."""
+        return next(item.remedy for item in self.result.unverified if isinstance(item, BootDoubt))
 
     @cached_property
     def sections(self) -> tuple[ReportSection, ...]:
@@ -283,8 +287,10 @@ class ChangeReport:
             reason = f"the input does not decide whether {need.after.title} is healthy"
             is_unknown = need.after.health is Health.UNKNOWN
             code = AssumptionCode.NOT_SIMULATED if is_unknown else AssumptionCode.NODE_PLACEMENT
-            kind = BootDoubt if is_unknown and self.needs_boot else Unverified
-            yield kind(file="", reason=reason, code=code)
+            if is_unknown and self.needs_boot:
+                yield BootDoubt(file="", reason=reason, code=code, remedy=self._boot_remedy)
+            else:
+                yield Unverified(file="", reason=reason, code=code)
 
     @property
     def next_steps(self) -> list[NextStep]:
