@@ -147,8 +147,11 @@ class _QuorumCase:
     def why_no_device_vote(self) -> Iterator[str]:
         """Yield the reasons why the node does not have the vote of the quorum device."""
         plan, cluster, node = self._scene.plan, self._cluster, self._node
-        server = plan.host(cluster.qnetd_host).owner
         missing = "the vote of the quorum device is missing"
+        if not cluster.qnetd_host:
+            yield f"{missing} because the lab does not run qnetd"
+            return
+        server = plan.host(cluster.qnetd_host).owner
         block = find_block(plan, cluster, node)
         if not self._config.runs_device:
             yield f'{missing} because ffsplit requires "votes: 1" for the device and one vote for each node'

@@ -171,7 +171,8 @@ def _extra_programs(plan: Plan, tool: PlanCorosync, role: ProgramRole) -> dict[s
     if role is ProgramRole.SERVER:
         return {"corosync-qnetd": "corosync-qnetd"}
     programs = {"corosync-cfgtool": "corosync"} if plan.has_reloads else {}
-    if tool.quorum.device is not None:
+    # A booted node starts its own daemons.
+    if tool.quorum.device is not None and not set(tool.hosts).issubset(plan.booted_nodes):
         programs["corosync-qdevice"] = "corosync-qdevice"
     if tool.installed_fencing is not None:
         programs |= _FENCING_PROGRAMS[tool.installed_fencing.kind]
