@@ -13,6 +13,7 @@ from collections.abc import Collection
 NODE_IDS = r"(?: \d{1,10})+"
 PEER_LINK = r"host: (?P<peer>\d{1,10}) link: (?P<link>\d)"
 
+LINK_CONFIGURED = re.compile(r"Configured link number (?P<link>\d)")
 LINK_DOWN = re.compile(rf"{PEER_LINK} is down")
 LINK_UP = re.compile(rf"{PEER_LINK} is up")
 MTU_RESET = re.compile(r"link: Resetting MTU for link (?P<link>\d) because host (?P<peer>\d{1,10}) joined")

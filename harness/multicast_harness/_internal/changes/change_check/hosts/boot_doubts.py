@@ -128,7 +128,9 @@ def _unknown_hooks(site: Site) -> dict[tuple[str, int], _Hook]:
     for file in site.files:
         for configuration in file.configurations:
             hooks = hooks_by_line(configuration)
-            for line, status, _ in configuration.ledger if hooks else ():
+            if not hooks:
+                continue
+            for line, status, _ in configuration.ledger:
                 if line.number not in hooks or status is not LineStatus.NOT_UNDERSTOOD:
                     continue
                 is_ineffective = line.number in configuration.device.ineffective_hooks
@@ -203,10 +205,10 @@ class _UntestedFiles:
         # ``LineDependencies`` covers the hooks on a new path, but a path does not include its memberships.
         repairs_multicast = self._is_repair and self._needs.uses_multicast
         for (name, line), hook in _unknown_hooks(self._site).items():
+            if hook.file.member.snapshot:
+                continue
             may_repair = fault_remains and hook.remedial is Reach.FILTER
-            if (
-                may_repair or (repairs_multicast and hook.may_stop_multicast)
-            ) and not hook.file.member.snapshot:
+            if may_repair or (repairs_multicast and hook.may_stop_multicast):
                 yield BootDoubt(
                     file=name, line=line, reason=_UNTESTED, may_repair=may_repair, needs_input=True
                 )
@@ -259,8 +261,10 @@ class _UntestedFiles:
         modes = {}  # The kernel uses the greater of the two values.
         for scope in ("all", queries.interface):
             setting = sysctl_assignment(f"net/ipv4/conf/{scope}/rp_filter", "")
-            for entry in [entry for entry in assignments if setting.is_same_entry(entry.command)][-1:]:
-                modes[entry.command.settings[entry.command.target]] = entry
+            matching = [entry for entry in assignments if setting.is_same_entry(entry.command)]
+            if matching:
+                last = matching[-1]
+                modes[last.command.settings[last.command.target]] = last
         mode = max(modes, default="0")
         for source in map(ip_address, sorted(queries.sources)):
             hop = host.next_hop(source)

@@ -6,7 +6,6 @@ other node.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from syslog import LOG_NOTICE
 
@@ -17,11 +16,11 @@ from multicast_harness._internal.engine.node_programs.corosync_node import ident
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.protocols.probes.program import Event, ProgramExited
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.site.corosync_messages import LINK_CONFIGURED
 from ..workloads.probe_output import ToolOutput
 from .systemd_journal import JournalEntry, SystemEvent
 
 _UNIT = "corosync.service"
-_CONFIGURED_LINK = re.compile(r"Configured link number (\d)")
 _RING_SUBSYSTEM = "[TOTEM ]"
 
 
@@ -45,8 +44,10 @@ class CorosyncJournal:
 
     def adds_link(self, entry: JournalEntry) -> bool:
         """Return whether an entry reports a kronosnet link that the node's initial files lack."""
-        found = _CONFIGURED_LINK.search(entry.message) if entry.source == "corosync" else None
-        return found is not None and all(link.number != int(found[1]) for link in self._cluster.knet.links)
+        found = LINK_CONFIGURED.search(entry.message)
+        if found is None or entry.source != "corosync":
+            return False
+        return all(link.number != int(found["link"]) for link in self._cluster.knet.links)
 
     def check_log(self) -> None:
         """Raise LabError if corosync is running without logging its rings."""

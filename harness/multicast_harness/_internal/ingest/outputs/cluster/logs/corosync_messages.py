@@ -35,7 +35,7 @@ _LINKS = (
     ),
     *rule(K.LINK_UP, rf"\w+: {shared.LINK_UP.pattern}", r"Automatically recovered ring (?P<link>\d)"),
     *rule(K.MTU_RESET, shared.MTU_RESET.pattern),
-    *rule(K.LINK_CONFIGURED, r"Configured link number (?P<link>\d)(?!: local addr: (?:127\.|::1,))"),
+    *rule(K.LINK_CONFIGURED, rf"{shared.LINK_CONFIGURED.pattern}(?!: local addr: (?:127\.|::1,))"),
     *rule(K.NO_LINKS, r"host: host: (?P<peer>\d{1,10}) has (?:no|0) active links"),
     *rule(
         K.MTU_BLACK_HOLE,
