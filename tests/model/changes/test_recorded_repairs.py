@@ -77,7 +77,7 @@ def test_evidence_selects_a_default_that_only_the_firewalls_bring_into_use(tmp_p
 
     state, site = start_of(tmp_path)
 
-    assert state.setting.selected_default is not None
+    assert state.setting.conditions.default is not None
     assert agrees_with_evidence(state, site)
 
 

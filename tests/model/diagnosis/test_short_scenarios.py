@@ -10,16 +10,11 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.case import run
 from multicast_harness._internal.case.regression import NoScenarioError
 from multicast_harness._internal.case.shrinking.check import observe_behaviour
-from multicast_harness._internal.changes.needs.assessment import Assessment
-from multicast_harness._internal.changes.needs.versions import resolve_versions
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.ingest.draft.guesses import ASSUMED_SNOOPING
-from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.rollouts.procedures.recorded_state import with_recorded_state
 from multicast_harness._internal.scenario.source import parse, to_data
 
 from support.sites.collected_sites import write_site
@@ -79,12 +74,7 @@ def test_missing_querier_is_reproduced_by_snooping_and_not_by_a_filter(tmp_path)
     (folder / "sw1.cfg").unlink()
     case = diagnose(folder)
     assert case.report.causes[0].key == "snooping-without-querier"
-    assert ASSUMED_SNOOPING in case.report.assumptions
-
-    site = load_site([folder])
-    rollout = with_recorded_state(resolve_versions([site, site]), site)
-    assert ASSUMED_SNOOPING in rollout.assumptions
-    assert not Assessment(rollout.states[0]).membership.is_whole
+    assert AssumptionCode.SNOOPING_STATE in {entry.code for entry in case.report.assumptions}
 
     filtered = diagnose(write_case(tmp_path / "provider", provider, Evidence(provider)))
     assert filtered.simulation.filtered is not None

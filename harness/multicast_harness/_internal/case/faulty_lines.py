@@ -38,9 +38,8 @@ def describe_faulty_lines(fix: ChosenFix, causes: Sequence[Cause], site: Site) -
                 hosts_by_line.setdefault(line, []).append(edit.device)
         elif isinstance(edit, SwitchCommands) and edit.device in at_fault and edit.file:
             citations += _switch_lines(edit, site)
-    citations += (
-        f"`{text}` ({join_names(hosts)}, {place})" for (text, place), hosts in hosts_by_line.items()
-    )
+    for (text, place), hosts in hosts_by_line.items():
+        citations.append(f"`{text}` ({join_names(hosts)}, {place})")
     if not 0 < len(citations) <= _MAX_LINES:
         return ""
     return replace_unprintable(f"The fix corrects {join_names(citations)}.")

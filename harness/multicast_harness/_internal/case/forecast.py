@@ -17,7 +17,7 @@ from ..health.comparison import Aspect, HealthPattern, Property
 from ..health.losses import Losses
 from ..health.measurement import RunHealth, links_by_node, measure_health, run_differences
 from ..health.symptom import Symptom, View
-from ..ingest.draft.guesses import ASSUMED_SNOOPING, SNOOPING_SWITCH
+from ..ingest.draft.fault_conditions import condition_assumptions, with_switch_conditions
 from ..ingest.draft.model import DraftNode
 from ..ingest.draft.text import scenario_text
 from ..ingest.load import Site
@@ -27,6 +27,7 @@ from ..plan.types.model import Plan
 from ..plan.workloads.corosync import PlanCorosync
 from ..scenario.loader import BASE, LoadedVariant, load
 from ..scenario.source import Data
+from ..site.changes import NO_CONDITIONS, FaultConditions
 from ..site.cluster import Transport
 from ..testing.trial import Edit, TimedBatch, duration, edited
 from .recorded_nodes import own_configs, without_icmp_limits
@@ -156,21 +157,18 @@ def without_guessed_snooping(valid: ValidDraft) -> ValidDraft:
 
     The defaults of a switch that the importer invented are not evidence about the real network.
     """
-    return _with_guessed_settings(valid, {"snooping": False})
+    return with_conditions(valid, NO_CONDITIONS)
 
 
-def with_guessed_snooping(valid: ValidDraft) -> ValidDraft:
-    """Return a draft whose guessed switches snoop without a querier, and that states this assumption."""
-    draft = replace(valid.draft, assumptions=(*valid.draft.assumptions, ASSUMED_SNOOPING))
-    return _with_guessed_settings(replace(valid, draft=draft), SNOOPING_SWITCH)
-
-
-def _with_guessed_settings(valid: ValidDraft, guessed: Mapping[str, str | bool]) -> ValidDraft:
-    switches = []
-    for switch in valid.draft.switches:
-        settings = switch.settings if switch.is_read else {**switch.settings, **guessed}
-        switches.append(replace(switch, settings=settings))
-    return replace(valid, draft=replace(valid.draft, switches=tuple(switches)))
+def with_conditions(valid: ValidDraft, conditions: FaultConditions) -> ValidDraft:
+    """Return a draft whose switches behave as some conditions specify."""
+    draft = valid.draft
+    settings = {switch.name: switch.settings for switch in draft.switches}
+    unknown = [switch.name for switch in draft.switches if not switch.is_read]
+    entries = with_switch_conditions(settings, conditions, unknown)
+    switches = tuple(replace(switch, settings=entries[switch.name]) for switch in draft.switches)
+    assumptions = (*draft.assumptions, *condition_assumptions(conditions, file="model"))
+    return replace(valid, draft=replace(draft, switches=switches, assumptions=assumptions))
 
 
 def _brought_up(node: DraftNode) -> DraftNode:

@@ -20,7 +20,7 @@ from ..health.comparison import Aspect, HealthPattern, Property
 from ..health.losses import Losses
 from ..health.measurement import run_differences
 from ..health.symptom import Symptom
-from ..ingest.draft.measured_profiles import SelectedDefault, list_alternatives, with_selected_default
+from ..ingest.draft.measured_profiles import list_alternatives
 from ..ingest.valid_draft import ValidDraft
 from ..net.protocols.firewall.loading import load_ruleset
 from ..net.protocols.firewall.outcomes import TooManyRulesError, outcome
@@ -30,8 +30,18 @@ from ..plan.types.model import Plan, PlanHost
 from ..plan.workloads.corosync import PlanCorosync
 from ..scenario.loader import LoadedVariant
 from ..scenario.source import Data
+from ..site.changes import NO_CONDITIONS, FaultConditions
 from ..testing.trial import Edit, TimedBatch, duration, edited
-from .forecast import LONG_S, SETTLED_S, Forecast, cluster_of, load_draft, node_names, running_nodes
+from .forecast import (
+    LONG_S,
+    SETTLED_S,
+    Forecast,
+    cluster_of,
+    load_draft,
+    node_names,
+    running_nodes,
+    with_conditions,
+)
 
 if TYPE_CHECKING:
     from ..changes.needs.delivery_check import DeliveryLoss, DeliveryResult, Pair
@@ -182,24 +192,20 @@ def _lasting_losses(losses: Mapping[Pair, DeliveryLoss], names: Mapping[str, str
 
 def select_default(
     valid: ValidDraft, trace: LossTrace, observed: Symptom, batch: TimedBatch, traffic: Traffic
-) -> tuple[ValidDraft, SelectedDefault] | None:
-    """Return the first alternative to a vendor default that explains the evidence, and a draft that has it.
+) -> FaultConditions:
+    """Return the conditions with the first alternative to a vendor default that explains the evidence.
 
     ``trace`` is the result for the unchanged draft. Raises TimeLimitError.
     """
-    draft = valid.draft
-    settings = {switch.name: switch.settings for switch in draft.switches}
     for selected in list_alternatives(trace.unknowns):
         if batch.left_s < batch.within_s / 2:
             break  # The prediction and the search for a fix need the remaining time.
-        entries = with_selected_default(settings, selected)
-        switches = tuple(replace(switch, settings=entries[switch.name]) for switch in draft.switches)
-        changed = replace(valid, draft=replace(draft, switches=switches))
+        conditions = FaultConditions(default=selected)
         try:
-            variant = load_draft(changed)
+            variant = load_draft(with_conditions(valid, conditions))
             other = trace_losses(variant, build(variant), batch, traffic)
         except ScenarioError:
             continue  # The configuration contradicts this value, or a scenario cannot express it.
         if other is not None and other.explains(observed):
-            return changed, selected
-    return None
+            return conditions
+    return NO_CONDITIONS

@@ -17,13 +17,13 @@ from ..facts.snooping import FailedQuerierHook
 from ..ingest.draft.hosts.uplinks import uplink_at
 from ..site.changes import HostCommands
 from .change import propose
+from .filtered_network import FILTERED_KEY
 from .presentation.content import FixStep
 from .proposals import Proposal, describe_nodes
 from .repair import untested_queriers
 from .simulation import Simulation
 from .site_needs import SiteNeeds
 
-_FILTERED = "all-multicast-filtered"
 _ON_SWITCHES = (*QUERIER_CAUSES, "port-filters-igmp", "port-filters-multicast")
 _NO_QUERIER = ("snooping-without-querier", "querier-in-other-vlan")
 _HYPOTHESIS = "replica-hypothesis"
@@ -48,11 +48,10 @@ def switch_queriers(needs: SiteNeeds, causes: Sequence[Cause], simulation: Simul
 
 def corrected_querier_hooks(needs: SiteNeeds, causes: Sequence[Cause]) -> Iterator[Proposal]:
     """Yield the querier that some nodes were meant to have. Its patch replaces their failing hooks."""
+    text = "replace the failing line with a querier on the bridge"
     for cause in causes:
         hosts = sorted({fact.where for fact in cited_facts(cause) if isinstance(fact, FailedQuerierHook)})
-        for proposal in _bridge_queriers(
-            needs.state, hosts, "replace the failing line with a querier on the bridge"
-        ):
+        for proposal in _bridge_queriers(needs.state, hosts, text):
             yield replace(proposal, causes=(cause,), origin=FaultSite(host=hosts[0]))
 
 
@@ -70,7 +69,7 @@ def workarounds(
     avoided = []
     for cause in causes:
         is_vague = cause.kind.level is not Level.CAUSE or cause.key == _HYPOTHESIS
-        if cause.key in (*_ON_SWITCHES, _FILTERED) or (is_vague and is_observed):
+        if cause.key in (*_ON_SWITCHES, FILTERED_KEY) or (is_vague and is_observed):
             avoided.append(cause)
     if not avoided or not state.config.transport.needs_multicast:
         return
@@ -79,7 +78,7 @@ def workarounds(
         proposals += _bridge_queriers(state, state.files, "enable the querier of the bridge")
     on_switches = [cause for cause in avoided if cause.key in _ON_SWITCHES]
     has_repair = any(each.moves and cause in each.causes for each in diagnosed for cause in on_switches)
-    if not has_repair and (needs.unmet or is_observed or avoided[0].key == _FILTERED):
+    if not has_repair and (needs.unmet or is_observed or avoided[0].key == FILTERED_KEY):
         proposals += _transports(needs)
     for proposal in proposals:
         yield replace(proposal, causes=tuple(avoided))

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..diagnosis.cause_types import Cause, FaultSite
 from ..diagnosis.topics.simulation import ModelFinding
 from ..search.fix.model import CandidateChange
-from ..site.changes import HostCommands, SiteChange
+from ..site.changes import FaultConditions, HostCommands, SiteChange
 from ..text import all_nodes, join_names, split_at_nodes
 from .presentation.content import CaseFix
 
@@ -51,6 +51,10 @@ class ChosenFix:
     def change(self) -> SiteChange:
         """The edits of the site's files."""
         return self.report.change
+
+    def with_conditions(self, conditions: FaultConditions) -> ChosenFix:
+        """Return the fix with the conditions under which its fault has been reproduced."""
+        return replace(self, report=replace(self.report, change=replace(self.change, conditions=conditions)))
 
     def includes(self, proposed: CaseFix | None) -> bool:
         """Return whether the change of a proposed fix is one of the parts."""

@@ -114,6 +114,10 @@ class Reading:
             return ExitCode.BAD_INPUT
         return decide(self.faults, self.unexplained).exit_code
 
+    def ranks_first(self, keys: Collection[str]) -> bool:
+        """Return whether the first fault has one of some keys."""
+        return bool(self.faults) and self.faults[0].key in keys
+
     def as_data(self) -> dict[str, Any]:
         """Return the result as JSON-compatible data."""
         readings = self.material.readings

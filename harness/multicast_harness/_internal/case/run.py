@@ -32,6 +32,7 @@ from .reading import Reading, apply_rules, is_only_configuration, require_health
 from .recommendation import causes_to_fix, diagnosed_proposals
 from .recorded_nodes import absent_nodes
 from .report import build_report
+from .reported_cause import modelled_fault
 from .simulation import MODEL, ONLY_FIREWALLS, Simulation, not_attempted, simulate
 
 if TYPE_CHECKING:
@@ -276,7 +277,12 @@ class _LabStages:
         fix, findings = choice.choose_fix(proposals, self._ranking, reading, self.simulation, earlier)
         if findings and not reading.faults:
             reading = apply_rules(reading.material, predicted=tuple(findings))
-        return fix, reading
+        if fix is None:
+            return None, reading
+        conditions = None if replication is None else replication.conditions(reading)
+        if conditions is None:
+            conditions = modelled_fault(self.simulation, reading).conditions
+        return fix.with_conditions(conditions), reading
 
     def _conclude(self, reading: Reading, replay: Replay | None, replication: Replication | None) -> Case:
         simulation, index = self.simulation, self.index

@@ -15,17 +15,17 @@ from ..diagnosis.causes import MODELLED_CAUSES
 from ..diagnosis.ranking import DAEMON_EXITS
 from ..diagnosis.risks import EXPIRY_CAUSES
 from ..diagnosis.topics.multicast.delivery_findings import find_cluster_loss_at_expiry
-from ..diagnosis.topics.simulation import UNCLASSIFIED, ModelFinding
+from ..diagnosis.topics.simulation import QUERIER_CAUSES, UNCLASSIFIED, ModelFinding
 from ..errors import HarnessError, ScenarioError
 from ..facts.snooping import Snooping
 from ..health.comparison import ONSET, Aspect, describe_differences
 from ..health.symptom import Symptom
-from ..ingest.draft.guesses import ASSUMED_SNOOPING
-from ..ingest.draft.measured_profiles import SelectedDefault
+from ..ingest.draft.fault_conditions import condition_assumptions
 from ..ingest.valid_draft import ValidDraft
 from ..plan.build import build
 from ..plan.types.model import Plan
 from ..scenario.loader import LoadedVariant
+from ..site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
 from ..testing.trial import TimedBatch, TimeLimitError
 from .attribution import (
     attributed_cause,
@@ -47,14 +47,13 @@ from .forecast import (
     forecast,
     load_draft,
     until,
-    with_guessed_snooping,
+    with_conditions,
     with_probe,
 )
 from .loss_trace import LossTrace, select_default, trace_losses, with_directions
 from .presentation.content import Reproduction, ReproductionStatus
 from .reading import Reading
 from .repair import Repair, find_repair
-from .reported_cause import reports_missing_querier
 
 MODEL = "model"
 """The location label for assumptions about the simulation itself."""
@@ -87,6 +86,7 @@ class Simulation:
     """Whether the prediction differs from the evidence only in that its loss begins later."""
     is_only_symmetric: bool = False
     """Whether the diagnosed cause loses both directions in the model, but the evidence shows only one."""
+    conditions: FaultConditions = NO_CONDITIONS
     filtered: FilteredNetwork | None = None
     snooped: Forecast | None = None
     """The prediction in which the unknown switch snoops without a querier, if it shows the symptom."""
@@ -212,14 +212,14 @@ def _simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Tim
     """Predict a draft, with the vendor default that the evidence selects, and explain its failure."""
     variant, traffic = _load(valid, observed), reading.assessment.traffic
     plan = build(variant)
-    trace = selection = None
+    trace, conditions = None, NO_CONDITIONS
     try:
         if observed.is_faulty or observed.is_stalled:
             trace = trace_losses(variant, plan, batch, traffic)
         if trace is not None and _may_need_other_default(trace, reading, observed):
-            selection = select_default(valid, trace, observed, batch, traffic)
-        if selection is not None:
-            variant = _load(selection[0], observed)
+            conditions = select_default(valid, trace, observed, batch, traffic)
+        if conditions.default is not None:
+            variant = _load(with_conditions(valid, conditions), observed)
             plan = build(variant)
             trace = trace_losses(variant, plan, batch, traffic)
         predicted = _predict(variant, plan, trace, reading, observed, batch)
@@ -238,8 +238,9 @@ def _simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Tim
     )
     if trace is not None and predicted.failure is not None:
         result = replace(result, assumptions=(*trace.unexplained_splits(observed), *result.assumptions))
-    if selection is not None:
-        result = _with_selection(result, selection[1])
+    if conditions.default is not None:
+        text = f"{result.reproduction.text} The evidence selects a vendor default: {conditions.default.text}."
+        result = _under_conditions(result, conditions, replace(result.reproduction, text=text))
     if trace is not None and predicted.failure is None and _may_be_filtered(valid, reading, observed):
         with suppress(TimeLimitError):
             if snooped := _with_snooping_switch(result, valid, reading, observed, batch):
@@ -274,13 +275,12 @@ def _may_need_other_default(trace: LossTrace, reading: Reading, observed: Sympto
     return is_only_late or not trace.losses.multicast or not all(observed.probes.values())
 
 
-def _with_selection(result: Simulation, selected: SelectedDefault) -> Simulation:
-    """State which vendor default the evidence has selected."""
-    reason = f"the symptom appears only if {selected.text}, so the model uses that value"
-    assumption = AssumptionCode.PROFILE_VALUE.assumption(file=MODEL, reason=reason, selected=selected.key)
-    text = f"{result.reproduction.text} The evidence selects a vendor default: {selected.text}."
-    reproduction = replace(result.reproduction, text=text)
-    return replace(result, reproduction=reproduction, assumptions=(assumption, *result.assumptions))
+def _under_conditions(
+    result: Simulation, conditions: FaultConditions, reproduction: Reproduction
+) -> Simulation:
+    """Return a result that needs some conditions, and that lists their assumptions first."""
+    assumptions = (*condition_assumptions(conditions, MODEL), *result.assumptions)
+    return replace(result, reproduction=reproduction, conditions=conditions, assumptions=assumptions)
 
 
 def _may_be_filtered(valid: ValidDraft, reading: Reading, observed: Symptom) -> bool:
@@ -299,9 +299,10 @@ def _with_snooping_switch(
     result: Simulation, valid: ValidDraft, reading: Reading, observed: Symptom, batch: TimedBatch
 ) -> Simulation | None:
     """Reproduce a diagnosed lack of queries on the unknown switch. Return None unless the symptom matches."""
-    if not reports_missing_querier(reading) or all(switch.is_read for switch in valid.draft.switches):
+    if not reading.ranks_first(QUERIER_CAUSES) or all(switch.is_read for switch in valid.draft.switches):
         return None
-    variant = _load(with_guessed_snooping(valid), observed)
+    conditions = FaultConditions(network=UnknownNetwork.SNOOPS)
+    variant = _load(with_conditions(valid, conditions), observed)
     plan = build(variant)
     trace = trace_losses(variant, plan, batch, reading.assessment.traffic)
     if trace is None or not trace.explains(observed):
@@ -315,8 +316,7 @@ def _with_snooping_switch(
         text="The model shows the symptom if the unknown switch snoops without a querier.",
         predicted=snooped.describe(),
     )
-    assumptions = (ASSUMED_SNOOPING, *result.assumptions)
-    return replace(result, reproduction=reproduction, snooped=snooped, assumptions=assumptions)
+    return replace(_under_conditions(result, conditions, reproduction), snooped=snooped)
 
 
 def _with_filtered_network(result: Simulation, filtered: FilteredNetwork, reading: Reading) -> Simulation:

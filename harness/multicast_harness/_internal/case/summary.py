@@ -274,9 +274,10 @@ def _is_only_predicted(cause: Cause) -> bool:
 def _clause(cause: Cause) -> str:
     """Return the title of a cause as a clause that does not deny a querier which the input shows."""
     if cause.key == "snooping-without-querier":
-        if hooks := sorted(
+        hooks = sorted(
             {fact.describe() for fact in cited_facts(cause) if isinstance(fact, FailedQuerierHook)}
-        ):
+        )
+        if hooks:
             return f"{_CLAUSES.get(cause.title, cause.title)}: {join_names(hooks)}"
         for evidence in cause.against:
             if any(isinstance(fact, Snooping) and fact.querier for fact in evidence.facts):

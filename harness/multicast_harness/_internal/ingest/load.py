@@ -24,7 +24,7 @@ from ..facts.traffic import CorosyncVersion
 from ..scenario import profiles
 from ..scenario.file_names import SUFFIXES
 from ..site.ceph import CephConfig
-from ..site.changes import AddressRemoval
+from ..site.changes import NO_CONDITIONS, AddressRemoval, FaultConditions
 from ..site.cluster import ClusterConfig
 from ..site.flows import Flow
 from ..site.hosts import VirtualAddress
@@ -117,6 +117,8 @@ class Site:
     """For a written fix, the host from which each host copies corosync's key."""
     address_removals: tuple[AddressRemoval, ...] = ()
     """For a written fix, the addresses of nodes that other devices give up."""
+    conditions: FaultConditions = NO_CONDITIONS
+    """For a written fix, the conditions under which its diagnosis has reproduced the fault."""
 
     def parse(self, member: Member) -> InputFile:
         """Return the configurations in a file, for the platform that the user specified, if any."""

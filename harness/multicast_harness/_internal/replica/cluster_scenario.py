@@ -34,7 +34,7 @@ _HEAD_START_S = 3
 _MAX_INLINE_LENGTH = 70
 _LOAD = {"messages": "0.5/s", "size": 8000}
 """A burst of full packets every two seconds. Few bursts are much faster to simulate than a steady stream."""
-_HEAVY_LOAD = {"messages": "1/s", "size": 64000}
+HEAVY_LOAD = {"messages": "1/s", "size": 64000}
 _FLUSH_NEIGHBOURS = command("ip", "neighbour", "flush", "all")
 
 
@@ -165,7 +165,7 @@ class ClusterScenario:
                 traffic["quorum_device"] = application.quorum_server.name
         else:
             traffic |= self._built_in_node_settings()
-        traffic |= _HEAVY_LOAD if self._replica.is_busy else _LOAD
+        traffic |= HEAVY_LOAD if self._replica.is_busy else _LOAD
         if starts := self._delayed_starts():
             traffic["starts"] = starts
         return traffic

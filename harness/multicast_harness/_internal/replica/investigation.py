@@ -13,6 +13,7 @@ from ..engine.runner import backends
 from ..errors import HarnessError, ScenarioError
 from ..health.symptom import Symptom
 from ..ingest.load import Site
+from ..site.changes import FaultConditions, UnknownNetwork
 from .application import QUORUM_DEVICE_LINK
 from .budget import DEFAULT_S, Budget, OutOfTimeError
 from .cluster_runs import ClusterRuns, FaultRun
@@ -82,6 +83,15 @@ class Investigation:
         for path in self.daemon.working.intersection(self.findings.lost):
             names |= {path.sender, path.receiver}
         return sorted(names)
+
+    @property
+    def conditions(self) -> FaultConditions:
+        """The conditions that the experiments have added to the recorded state."""
+        return FaultConditions(
+            network=UnknownNetwork.QUERIES if self.replica.queriers else UnknownNetwork.FORWARDS,
+            has_heavy_load=self.replica.is_busy,
+            first_node="" if self.fault is None else self.fault.scenario.onset.first_sender,
+        )
 
     @property
     def is_ambiguous(self) -> bool:

@@ -79,10 +79,8 @@ class _Reduction:
         self._unreduced = set(self._replica.helpers)
         for culprit, others in zip(culprits, all_but_one, strict=True):
             # If only the daemon notices a setting, the probes cannot tell which state it depends on.
-            if (
-                culprit.state_class is not StateClass.FILE
-                and self._expected[others] == self._expected[resets]
-            ):
+            affects_probes = self._expected[others] != self._expected[resets]
+            if not affects_probes and culprit.state_class is not StateClass.FILE:
                 self._unreduced.add(culprit.host)
         self._edited_lines: dict[tuple[str, str], set[int]] = {}
         for host, change in (*resets, *fix):

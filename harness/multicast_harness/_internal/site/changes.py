@@ -186,6 +186,45 @@ SiteEdit = SwitchCommands | HostCommands | FilePatch | KeyCopy | AddressRemoval 
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class SelectedDefault:
+    """An alternative to the unverified ``setting`` of a built-in profile, as a key and value of a scenario.
+
+    ``text`` names the profile, the setting and both values.
+    """
+
+    profile: str
+    setting: str
+    key: str
+    value: str | int | bool | tuple[str, ...]
+    text: str
+
+
+class UnknownNetwork(StrEnum):
+    """The treatment of multicast in the part of a network that the input does not describe."""
+
+    FORWARDS = "forwards"
+    SNOOPS = "snoops-without-querier"
+    QUERIES = "snoops-with-querier"
+    DROPS = "drops-multicast"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FaultConditions:
+    """The conditions that a reproduction adds to the input, because its fault appears only under them.
+
+    Corosync starts on the ``first_node`` before it starts on the other nodes.
+    """
+
+    default: SelectedDefault | None = None
+    network: UnknownNetwork = UnknownNetwork.FORWARDS
+    has_heavy_load: bool = False
+    first_node: str = ""
+
+
+NO_CONDITIONS = FaultConditions()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class SiteChange:
     """The edits of one fix.
 
@@ -197,6 +236,8 @@ class SiteChange:
     inputs: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
     options: SiteOptions = NO_OPTIONS
+    conditions: FaultConditions = NO_CONDITIONS
+    """The conditions under which a diagnosis has reproduced the fault, and in which a rehearsal starts."""
 
     @property
     def obstacles(self) -> tuple[str, ...]:

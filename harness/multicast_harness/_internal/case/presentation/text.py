@@ -52,7 +52,9 @@ def case_lines(report: CaseReport, painter: Painter, *, wants_all: bool) -> Iter
     for section in (*sections, _scope, _assumptions):
         if lines := list(section(report, wants_all)):
             is_footnote = section is _assumptions and len(lines) == 1
-            yield from lines if is_footnote else ("", *lines)
+            if not is_footnote:
+                yield ""
+            yield from lines
 
 
 def _is_brief(report: CaseReport, wants_all: bool) -> bool:
@@ -172,7 +174,8 @@ def _model(report: CaseReport, wants_all: bool) -> Iterator[str]:
     if not report.model_status:
         return
     yield f"Model: {report.model_status}"
-    if _is_brief(report, wants_all) and not reproduction.replayed:
+    selects_default = any(entry.parameter("selected") for entry in report.assumptions)
+    if _is_brief(report, wants_all) and not reproduction.replayed and not selects_default:
         return
     yield from wrap("  ", reproduction.text)
     yield from wrap("  observed:   ", reproduction.observed)

@@ -35,7 +35,7 @@ from multicast_harness._internal.replica.other_applications import (
     vrrp_application,
 )
 from multicast_harness._internal.replica.site_replica import NoReplicaError
-from multicast_harness._internal.site.changes import ManualEdit, SiteChange
+from multicast_harness._internal.site.changes import FaultConditions, ManualEdit, SiteChange
 from multicast_harness._internal.site.flows import Flow
 from multicast_harness._internal.terminal import replace_unprintable
 from multicast_harness._internal.testing.trial import OnProgress
@@ -138,6 +138,12 @@ class Replication:
             else:
                 revised.append(cause)
         return sorted(revised, key=lambda cause: cause.certainty != "probable")
+
+    def conditions(self, reading: Reading) -> FaultConditions | None:
+        """Return the conditions of the experiments, or None unless these reproduce the first cause."""
+        if self.investigation is None or not self.report.status.is_match:
+            return None
+        return self.investigation.conditions if reading.ranks_first([CAUSE_KEY]) else None
 
     def fix(self, reading: Reading) -> CaseFix | None:
         """Return the replica's fix, or None if the replica did not find the first cause."""

@@ -13,9 +13,7 @@ from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.netns.workloads.paths import Path as TrafficPath
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.replica.cluster_runs import FaultRun, FixRun
 from multicast_harness._internal.replica.cluster_scenario import CLUSTER, FAULT, FIX
@@ -37,7 +35,8 @@ from multicast_harness._internal.testing.scenario_data import (
 from multicast_harness._internal.testing.trial import duration
 from ..presentation.content import CaseReport
 from ..proposals import ChosenFix, Proposal
-from ..regression import NoScenarioError, fixed_causes
+from ..regression import NoScenarioError, fixed_causes, without_empty
+from ..shrinking.check import run_plan
 from .description import describe_replica, describe_run
 
 _MARGIN_S = 5
@@ -77,7 +76,7 @@ class ReplicaScenario:
         if self._fencing and CLUSTER in sections["traffic"]:
             sections["traffic"][CLUSTER]["fencing"] = dict(self._fencing)
         assumptions = (*omitted_rules(self._fix), *self._investigation.assumptions)
-        sections["assumptions"] = [_without_empty(entry.as_data()) for entry in assumptions]
+        sections["assumptions"] = [without_empty(entry.as_data()) for entry in assumptions]
         return sections
 
     def _experiment(self, replica: SiteReplica) -> Section:
@@ -156,10 +155,6 @@ def _as_host_changes(part: Proposal, investigation: Investigation) -> list[HostC
         commands = tuple(command(*shlex.split(line)) for line in edit.commands)
         changes.append((host, DeviceChange(commands=commands)))
     return changes
-
-
-def _without_empty(section: Mapping[str, object]) -> Section:
-    return {key: value for key, value in section.items() if value}
 
 
 def _cluster(fault: FaultRun, fix: FixRun, about_fix: str, replica: SiteReplica) -> Section:
@@ -316,14 +311,12 @@ def _stream_traffic(investigation: Investigation, path: TrafficPath) -> Section:
 
 def _check(sections: Section, backend: str, variants: Sequence[str]) -> None:
     """Raise NoScenarioError unless the variants pass."""
-    with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder, Runs() as runs:
+    with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder:
         for variant in variants:
-            plan = plan_of(sections, variant, Path(folder))
-            runs.submit(variant, RunRequest(plan=plan, backend=backend, parent=Path(folder)))
-        for variant in variants:
-            outcome = runs.wait(variant)
+            problem = f"the scenario does not behave like the replica in {variant}"
+            try:
+                outcome = run_plan(plan_of(sections, variant, Path(folder)), backend, Path(folder))
+            except HarnessError as error:
+                raise NoScenarioError(f"{problem}: {error}") from error
             if outcome.exit_code is not ExitCode.PASSED:
-                problem = outcome.error or "its expectations are not met"
-                raise NoScenarioError(
-                    f"the scenario does not behave like the replica in {variant}: {problem}"
-                )
+                raise NoScenarioError(f"{problem}: its expectations are not met")

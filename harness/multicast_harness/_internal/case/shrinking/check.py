@@ -25,7 +25,7 @@ from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.search.fix.verification import Verification, verify
 from multicast_harness._internal.testing.scenario_data import Section, dump_scenario
-from ..regression import FAULT, FIX
+from ..regression import FAULT, FIX, without_empty
 
 _AssumptionKey = tuple[AssumptionCode, tuple[tuple[str, str], ...]]
 _WHOLE_SITE = "site"
@@ -55,8 +55,8 @@ def with_lost_assumptions(short: Section, whole: Section, used: Collection[_Assu
     entries = list(short.get("assumptions", ()))
     for entry in (*relevant_assumptions(before), *conditional):
         if entry.reason not in known:
-            data = replace(entry, file=_WHOLE_SITE, line=0).as_data()
-            entries.append({key: value for key, value in data.items() if value})
+            relocated = replace(entry, file=_WHOLE_SITE, line=0)
+            entries.append(without_empty(relocated.as_data()))
     return short | {"assumptions": entries}
 
 
@@ -86,11 +86,11 @@ def _observe_file(file: Path, backend: str) -> Behaviour | None:
     fix_plan = build(fix)
     assumptions: set[_AssumptionKey] = set()
     for plan in (build(fault), fix_plan):
-        outcome = _run(plan, backend, file.parent)
+        outcome = run_plan(plan, backend, file.parent)
         if outcome.status is not Status.PASSED:
             return None
         assumptions.update(map(_key, outcome.assumptions))
-    control = _run(plan_control(fix, fix_plan, fault).plan, backend, file.parent)
+    control = run_plan(plan_control(fix, fix_plan, fault).plan, backend, file.parent)
     if verify(control.status, outcome.status) is not Verification.VERIFIED:
         return None
     drops = set()
@@ -100,7 +100,7 @@ def _observe_file(file: Path, backend: str) -> Behaviour | None:
     return Behaviour(drops=frozenset(drops), assumptions=frozenset(assumptions))
 
 
-def _run(plan: Plan, backend: str, folder: Path) -> Outcome:
+def run_plan(plan: Plan, backend: str, folder: Path) -> Outcome:
     """Run a plan. Raises HarnessError or KeyboardInterrupt."""
     if backend == MODEL:
         outcome = predict_or_interrupt(plan).outcome

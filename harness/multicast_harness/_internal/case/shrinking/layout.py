@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Sequence
 from multicast_harness._internal.site.firewall import without_counters
 from multicast_harness._internal.testing.scenario_data import Section, without_citations
 from multicast_harness._internal.text import join_names
+from ..regression import without_empty
 
 
 def without_repetitions(sections: Section) -> Section:
@@ -58,7 +59,7 @@ def _merged_assumptions(entries: Sequence[Section], nodes: Collection[str]) -> l
     merged = []
     for group in groups.values():
         first, *others = group
-        entry = {key: value for key, value in group[first].items() if value}
+        entry = without_empty(group[first])
         if others:
             entry["reason"] += f" (likewise for {join_names(others)})"
         merged.append(entry)

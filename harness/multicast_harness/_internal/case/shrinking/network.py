@@ -89,11 +89,9 @@ def _removals(sections: Section) -> Iterator[_Removal]:
     if bridges := sorted(name for name in unchanged if is_host_bridge(name, plan)):
         yield partial(_bypass_bridges, bridges)
     cluster = cluster_of(plan)
-    if (
-        cluster is not None
-        and not cluster.differing
-        and "config" not in _lookup(fix, ("traffic", cluster.name))
-    ):
+    if cluster is None or cluster.differing:
+        return
+    if "config" not in _lookup(fix, ("traffic", cluster.name)):
         yield partial(_replace_config, cluster.name, cluster_keys(cluster, plan))
 
 
@@ -127,7 +125,7 @@ def _rule_removals(place: _Place, faulty: Any, fixed: Any) -> Iterator[_Removal]
     """
     if place[-1] not in {"firewall", "forward_firewall", "acls"}:
         return
-    for name in filter(faulty.__contains__, fixed):
+    for name in sorted(set(faulty).intersection(fixed)):
         rules = _rules(faulty[name])
         if place[-1] == "acls":
             accepting = [entry for entry in rules if entry["action"] == "permit"]

@@ -30,6 +30,7 @@ _REMEDIES = {
     AssumptionCode.CLUSTER_MISMATCH: "give all nodes the same cluster configuration and key",
     AssumptionCode.NODE_PLACEMENT: "describe the nodes' ports, or add a neighbour table or a cabling file",
     AssumptionCode.NAME_RESOLUTION: "add the ring names to /etc/hosts on every node",
+    AssumptionCode.SNOOPING_STATE: "add the switch configurations, or collect again with omping installed",
     AssumptionCode.PROFILE_VALUE: "measure the switch with mcast calibrate, and add --profile",
     AssumptionCode.MANUAL_COMMANDS: "add and remove in separate steps, or stop corosync during the step",
     AssumptionCode.UNKNOWN_EFFECT: "try the change on a spare port or switch first",

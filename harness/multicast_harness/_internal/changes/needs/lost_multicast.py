@@ -6,11 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery
-from multicast_harness._internal.diagnosis.topics.multicast.delivery_findings import (
-    find_cluster_loss_at_expiry,
-)
 from multicast_harness._internal.facts.hosts import Neighbour
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.site.changes import UnknownNetwork
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site_options import MULTICAST_LOST
 from .assessment import Assessment
@@ -64,18 +62,15 @@ def _may_be_size_limit(site: Site) -> bool:
     return all(symptom.probes.values()) and (bool(symptom.starved) or symptom.loses_multicast)
 
 
-def with_snooping_stand_in(states: Sequence[SiteState], old: Site) -> tuple[SiteState, ...]:
-    """Return the states with a stand-in switch that snoops, if only that explains the outage in OLD."""
-    start = states[0]
-    if start.switches or start.setting.drops_multicast or not start.config.transport.needs_multicast:
-        return tuple(states)
-    evidence = read_evidence(old)
-    if evidence is None or evidence.symptom.healthy_now or not find_cluster_loss_at_expiry(evidence.facts):
-        return tuple(states)
-    setting = replace(start.setting, stand_in_snoops=True)
-    snooping = tuple(replace(state, setting=setting) for state in states)
-    is_explained = Assessment(start).membership.is_whole and not Assessment(snooping[0]).membership.is_whole
-    return snooping if is_explained else tuple(states)
+def avoids_reported_loss(start: SiteState, end: SiteState, old: Site) -> bool:
+    """Return whether a change to unicast avoids a loss that the user or the evidence of OLD reports."""
+    if end.config.transport.needs_multicast or not start.config.transport.needs_multicast:
+        return False
+    if old.options.multicast == MULTICAST_LOST:
+        return True
+    if not shows_lost_multicast(start, old):
+        return False
+    return end.config.transport is Transport.KNET or not _may_be_size_limit(old)
 
 
 def with_lost_multicast(states: Sequence[SiteState], old: Site) -> tuple[SiteState, ...]:
@@ -85,11 +80,9 @@ def with_lost_multicast(states: Sequence[SiteState], old: Site) -> tuple[SiteSta
     result would depend on the unknown cause of the loss.
     """
     start, end, *_ = states
-    if end.config.transport.needs_multicast or not start.config.transport.needs_multicast:
-        return tuple(states)
-    is_lost = old.options.multicast == MULTICAST_LOST
-    if shows_lost_multicast(start, old):
-        is_lost |= end.config.transport is Transport.KNET or not _may_be_size_limit(old)
+    is_lost = start.setting.conditions.network is UnknownNetwork.DROPS or avoids_reported_loss(
+        start, end, old
+    )
     if not is_lost or not Assessment(start).membership.is_whole:
         return tuple(states)
     setting = replace(start.setting, drops_multicast=True)

@@ -18,13 +18,17 @@ from multicast_harness._internal.health.comparison import (
     Property,
 )
 from multicast_harness._internal.health.symptom import Symptom, View
+from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, Direction, Packet, State
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
+from multicast_harness._internal.site.names import match_device_name
 from .assessment import Assessment
 from .catalogue import corosync_needs
 from .delivery import Connection, ConnectionOutcome, Health
 from .membership import incompatibility
 from .state import SiteState, cluster_nodes, is_same_config
+from .unknown_queriers import entry_vlans
 
 _Entries = Iterator[tuple[Property, bool]]
 
@@ -61,6 +65,9 @@ def translating_nodes(assessment: Assessment) -> set[str]:
 
 def early_nodes(assessment: Assessment) -> set[str]:
     """Return the nodes that must start first, so that a new cluster shows the fault of a running one."""
+    diagnosed = assessment.state.setting.conditions.first_node
+    if diagnosed and (node := match_device_name(diagnosed, list(assessment.state.running))):
+        return {node}
     if assessment.state.config.transport is Transport.UDPU and not assessment.membership.is_whole:
         # The joins of a node that only sends keep the other nodes from forming their first ring.
         return set(assessment.membership.quorate)
@@ -161,12 +168,27 @@ def _is_symmetric(state: SiteState, connection: Connection) -> bool:
     """
     if any(switch.device.acls for switch in state.switches.values()):
         return False
-    ends = (connection.sender, connection.destination), (connection.receiver, connection.source)
-    for host, destination in ends:
-        hop = None if destination is None else state.hosts[host].next_hop(destination)
-        if hop is None or hop.address != destination:
-            return False
-    return True
+    sender, receiver = state.hosts[connection.sender], state.hosts[connection.receiver]
+    source, destination = connection.source, connection.destination
+    if source is None or not (
+        _is_direct(sender, source, destination) and _is_direct(receiver, destination, source)
+    ):
+        return False
+    sending, receiving = sender.find(source), receiver.find(destination)
+    if sending is None or receiving is None:
+        return True
+    # A host answers ARP requests and accepts packets for its address on its other interfaces too.
+    vlans = entry_vlans(state, {sender.name: sending})
+    others = [own for own in receiver.addresses if own.interface != receiving.interface]
+    return all(vlans.isdisjoint(entry_vlans(state, {receiver.name: own})) for own in others)
+
+
+def _is_direct(host: Host, source: Address, destination: Address) -> bool:
+    """Return whether a host sends straight to a neighbour, on the interface on which it also receives."""
+    own, hop = host.find(source), host.next_hop(destination)
+    if host.faults or hop is None or hop.address != destination:
+        return False
+    return own is None or own.interface == hop.interface
 
 
 def tracked_properties(assessment: Assessment) -> Iterator[Property]:

@@ -9,13 +9,11 @@ from ipaddress import ip_address
 from typing import Any, Generic, TypeVar
 
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.ingest.draft.guesses import SNOOPING_SWITCH
+from multicast_harness._internal.ingest.draft.fault_conditions import with_switch_conditions
 from multicast_harness._internal.ingest.draft.measured_profiles import (
     MeasuredSwitch,
-    SelectedDefault,
     with_flooding,
     with_measured_entries,
-    with_selected_default,
 )
 from multicast_harness._internal.ingest.draft.nodes import node_name
 from multicast_harness._internal.ingest.ha_status import HaStatus
@@ -30,6 +28,7 @@ from multicast_harness._internal.ingest.site_network.switches import Switch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card, SwitchLink
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.ceph import CephConfig
+from multicast_harness._internal.site.changes import NO_CONDITIONS, FaultConditions
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
 from .flows import NamedFlow
 from .start_state.cluster_keys import ClusterKeys
@@ -108,16 +107,14 @@ class RolloutSetting:
     ignored: frozenset[str] = frozenset()
     measured: Mapping[str, MeasuredSwitch] = field(default_factory=dict)
     """The profiles that replace the built-in profiles of some switches."""
-    selected_default: SelectedDefault | None = None
-    """The alternative to an unverified vendor default without which OLD contradicts its evidence."""
+    conditions: FaultConditions = NO_CONDITIONS
+    """The conditions without which OLD lacks its observed fault."""
     flooded_vlans: frozenset[int] = frozenset()
     """The VLANs that the switches flood without a querier, because the user states that OLD works."""
     simulates_snooping: bool = True
     """Whether the needs include the effects of snooping. The change check omits them in its orders."""
     drops_multicast: bool = False
     """Whether the archives or the user report a loss of corosync's multicast that no file explains."""
-    stand_in_snoops: bool = False
-    """Whether the unknown switch snoops without a querier, because the logs show that memberships expire."""
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)
@@ -205,6 +202,10 @@ class SiteState:
             resolvers.setdefault(host.name, self.hosts[host.name])
         return replace(self, hosts={**self.hosts, host.name: host}, resolvers=resolvers)
 
+    def with_conditions(self, conditions: FaultConditions) -> SiteState:
+        """Return the state under other conditions."""
+        return replace(self, setting=replace(self.setting, conditions=conditions))
+
     def with_current_names(self, node: str) -> SiteState:
         """Return the state in which corosync on a node has resolved the ring names again."""
         return replace(self, resolvers={name: host for name, host in self.resolvers.items() if name != node})
@@ -288,9 +289,7 @@ class SiteState:
     ) -> tuple[dict[str, Any], list[Assumption]]:
         """Return a scenario's ``switches`` with the measured and assumed behaviour, and the assumptions."""
         entries, assumptions = with_measured_entries(switches, self.setting.measured)
-        entries = with_selected_default(entries, self.setting.selected_default)
-        if self.setting.stand_in_snoops and STAND_IN in entries:
-            entries = {**entries, STAND_IN: {**entries[STAND_IN], **SNOOPING_SWITCH}}
+        entries = with_switch_conditions(entries, self.setting.conditions, unknown=[STAND_IN])
         return with_flooding(entries, self.switches, self.setting.flooded_vlans), assumptions
 
     def firewall(self, name: str) -> NodeFirewall | None:

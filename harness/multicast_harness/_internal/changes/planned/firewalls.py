@@ -200,7 +200,9 @@ def _rule_files(files: PlannedFiles, host: str, tool: str) -> list[Member]:
 def locate_rule(files: PlannedFiles, host: str, chain: str, running: FirewallRule) -> str:
     """Return a phrase for the hook or the line of a rule file that creates a rule, or an empty string."""
     for member, line in _boot_rules(files, host):
-        for rule in line.parsed if line.chain == chain else ():
+        if line.chain != chain:
+            continue
+        for rule in line.parsed:
             # The kernel lists the conditions in its own order.
             has_same_match = set(rule.conditions) == set(running.conditions)
             if has_same_match and (rule.action, rule.effect) == (running.action, running.effect):

@@ -106,9 +106,9 @@ def write_change(change: SiteChange, folder: Path) -> WrittenFix:
     files |= _action_files(change)
     inputs = [os.path.relpath(Path(name).absolute(), folder.resolve()) for name in change.inputs]
     options, profiles = copy_profiles(change.options)
-    index = FolderFile(FixIndex(inputs=inputs, originals=originals, options=options).as_text())
+    index = FixIndex(inputs=inputs, originals=originals, options=options, conditions=change.conditions)
     copies = {name: FolderFile(text) for name, text in profiles.items()}
-    content = {**files, **copies, INDEX: index}
+    content = {**files, **copies, INDEX: FolderFile(index.as_text())}
     write_output_folder(folder, content, inputs=map(Path, change.inputs), option=OPTION)
     old = Path(site.arguments[0]) if len(change.inputs) == 1 else folder / INDEX
     losses = intended_losses(change, old, folder)
@@ -143,6 +143,7 @@ def planned_site(change: SiteChange, site: Site) -> Site:
         parser=site.parser.copy(),
         key_sources=_key_sources(change),
         address_removals=_address_removals(change),
+        conditions=change.conditions,
     )
 
 

@@ -106,7 +106,9 @@ def hook_rules(files: PlannedFiles, host: str) -> Iterator[tuple[Member, RuleLin
     """Yield the firewall rules that the hooks of a host add, each with its file."""
     for member in host_network_files(files, host):
         for hook in _hooks(files, member):
-            for command in () if hook.is_teardown else hook.commands:
+            if hook.is_teardown:
+                continue
+            for command in hook.commands:
                 address = command.chain
                 if address and address.tool in IP_TOOLS and command.verb in {Verb.ADD, Verb.INSERT}:
                     join = " ".join if address.tool == "nft" else shlex.join

@@ -27,13 +27,6 @@ from .progress import DraftProgress
 from .switches.settings import vlan_settings
 from .vlan import VlanChoice
 
-SNOOPING_SWITCH: dict[str, str | bool] = {"profile": "class-c", "snooping": True}
-"""The settings of an unknown switch on which memberships have expired, in a diagnosis and its rehearsal."""
-ASSUMED_SNOOPING = AssumptionCode.SNOOPING_STATE.assumption(
-    file="model",
-    reason="the unknown switch is assumed to snoop without a querier, and to drop unregistered groups",
-)
-
 
 def guesses(site: DraftProgress, choice: VlanChoice, neighbours: Sequence[Neighbour]) -> Iterator[Assumption]:
     """Yield an assumption for each choice or simplification that the importer made to connect the devices."""

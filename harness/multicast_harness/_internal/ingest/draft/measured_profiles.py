@@ -20,6 +20,7 @@ from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value
+from multicast_harness._internal.site.changes import SelectedDefault
 from multicast_harness._internal.site.devices import Device
 from ..configs.read import Configuration
 from .model import Draft
@@ -46,19 +47,6 @@ class MeasuredSwitch:
     configured: frozenset[str]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class SelectedDefault:
-    """An alternative to an unverified default of a built-in profile, as a key and value of a scenario.
-
-    ``text`` names the profile, the setting and both values.
-    """
-
-    profile: str
-    key: str
-    value: str | int | bool | tuple[str, ...]
-    text: str
-
-
 def list_alternatives(unknowns: Iterable[tuple[str, str]]) -> Iterator[SelectedDefault]:
     """Yield the likeliest alternatives for some profiles and settings, starting with those about flooding.
 
@@ -76,10 +64,14 @@ def _all_alternatives(unknowns: Iterable[tuple[str, str]]) -> Iterator[SelectedD
             shown, assumed = format_value(value), format_value(profile.value_of(setting))
             text = f'{profile.title} has "{setting}: {shown}" instead of the unverified default "{assumed}"'
             if setting != "flood_until":
-                yield SelectedDefault(profile=name, key=setting, value=_scenario_value(value), text=text)
+                yield SelectedDefault(
+                    profile=name, setting=setting, key=setting, value=_scenario_value(value), text=text
+                )
             elif value is FloodUntil.NEVER:  # In a scenario, an explicit "unregistered" has this effect.
                 unregistered = format_value(profile.unregistered)
-                yield SelectedDefault(profile=name, key="unregistered", value=unregistered, text=text)
+                yield SelectedDefault(
+                    profile=name, setting=setting, key="unregistered", value=unregistered, text=text
+                )
 
 
 def _scenario_value(value: object) -> str | int | bool | tuple[str, ...]:

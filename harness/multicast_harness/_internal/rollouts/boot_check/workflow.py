@@ -16,7 +16,6 @@ from multicast_harness._internal.changes.change_check.line_diff import BootDoubt
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
 from multicast_harness._internal.changes.needs.lost_multicast import (
     with_lost_multicast,
-    with_snooping_stand_in,
 )
 from multicast_harness._internal.engine.images.preparation import prepare
 from multicast_harness._internal.errors import LabError, RuleRejectedError, ScenarioError
@@ -75,7 +74,6 @@ class BootCheck:
         if result.needs is None:
             return _not_booted(result, "the input has no valid cluster configuration")
         states = with_lost_multicast(Cablings(sites, None, (), ()).versions.states, old)
-        states = with_snooping_stand_in(states, old)
         disks = read_disks(sites, states)
         if obstacle := next(gaps.obstacles(states, disks), ""):
             return _not_booted(result, obstacle)

@@ -14,7 +14,6 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.evidence import is_same_host, read_evidence
 from multicast_harness._internal.changes.needs.lost_multicast import (
     with_lost_multicast,
-    with_snooping_stand_in,
 )
 from multicast_harness._internal.changes.needs.running_state import (
     with_absent_nodes,
@@ -26,7 +25,6 @@ from multicast_harness._internal.changes.needs.start_state.start_comparison impo
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.versions import Versions
 from multicast_harness._internal.ingest.bundles.limits import InputFileError
-from multicast_harness._internal.ingest.draft.guesses import ASSUMED_SNOOPING
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import (
     WHOLE_HOST,
@@ -51,12 +49,10 @@ def with_recorded_state(versions: Versions, old: Site) -> Versions:
     recorded = _recorded_states(old, *versions.states[:2])
     listed = replace(versions, states=with_listed_interfaces(versions.states, old))
     versions = with_recorded_links(listed, old)
-    states = with_snooping_stand_in(with_lost_multicast(versions.states, old), old)
+    states = with_lost_multicast(versions.states, old)
     old_state, *later_states = [_with_recorded_hosts(state, recorded) for state in states]
     start = with_observed_quorum(with_absent_nodes(with_daemons(old_state, old), old), old)
     assumptions = list(versions.assumptions)
-    if start.setting.stand_in_snoops:
-        assumptions.append(ASSUMED_SNOOPING)
     for node in sorted(start.off):
         reason = f"{node} has no archive and is in no membership, so it is assumed to be off and to stay off"
         assumptions.append(AssumptionCode.INPUT_CHOICE.assumption(file="cluster", reason=reason))

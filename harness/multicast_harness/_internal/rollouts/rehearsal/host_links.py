@@ -5,7 +5,6 @@ from __future__ import annotations
 import zlib
 from collections.abc import Collection, Iterator
 from dataclasses import replace
-from itertools import product
 
 from multicast_harness._internal.ingest.draft.bonds import kernel_mode
 from multicast_harness._internal.ingest.live_commands import is_unmodelled
@@ -31,7 +30,7 @@ from .vswitch_table import VswitchPort, VswitchTable
 
 
 def host_table(host: Host, vlans: Collection[int]) -> LinkTable:
-    """Return the interfaces that lead from an address or a querier to a card, or that divert their traffic.
+    """Return the interfaces that have an address or a querier, and those that lead from them to a card.
 
     Linux bridges carry only the given VLANs.
     """
@@ -52,10 +51,11 @@ class _TableBuilder:
         for name, paths in self._host.exits.items():
             for path in paths:
                 self._add_path(path)
-            if not paths and self._diverts_traffic(name):
+            if name in self._device.bridges and not self._host.interface(name).is_ovs:
                 self._add(name)
         self._add_internal_ports()
         self._add_upper_vlans()
+        self._add_dead_ends()
         for name in self._links.keys() & self._interfaces.keys():
             self._attach(name)
         faults, neighbours = [], []
@@ -77,16 +77,11 @@ class _TableBuilder:
             vswitch=self._vswitch(),
         )
 
-    def _diverts_traffic(self, name: str) -> bool:
-        """Return whether a subnet of a Linux bridge overlaps a subnet or a route of another interface."""
-        bridge = self._device.bridges.get(name)
-        if bridge is None or bridge.kind == OVS:
-            return False
-        subnets = [own.value.network for own in self._host.addresses if own.interface == name]
-        others = [own.value.network for own in self._host.addresses if own.interface != name]
-        routes = [route for route in self._host.routes if route.interface != name]
-        others += [route.destination for route in routes if route.destination.prefixlen]
-        return any(subnet.overlaps(other) for subnet, other in product(subnets, others))
+    def _add_dead_ends(self) -> None:
+        """Add an empty bridge for each other interface without a card, because its routes attract traffic."""
+        for name in self._host.exits:
+            if name not in self._links and name != "lo":
+                self._links[name] = ReplicaLink(kind="bridge", addresses=self._host.interface(name).addresses)
 
     def _add_internal_ports(self) -> None:
         """Add all internal ports of Open vSwitch, because the daemon decides which ones reach an uplink."""

@@ -23,6 +23,7 @@ from multicast_harness._internal.ingest.node_firewalls import (
     removal_commands,
 )
 from multicast_harness._internal.ingest.site_network.wiring import Card
+from multicast_harness._internal.replica.cluster_scenario import HEAVY_LOAD
 from multicast_harness._internal.replica.kernel_state.daemon_files import (
     AUTHKEY,
     COROSYNC,
@@ -213,6 +214,8 @@ class RehearsalScenario:
             "messages": "0.5/s" if is_expensive else "1/s",
             "size": message_bytes(self._states),
         }
+        if self._setting.conditions.has_heavy_load:
+            section |= HEAVY_LOAD
         ageing_s = self.slots[0].ageing_s
         if ageing_s:
             start_times = dict.fromkeys(start.running, duration(ageing_s))
@@ -505,8 +508,7 @@ def _ageing_steps(first: Slot) -> list[Section]:
 def _group_address_arguments(state: SiteState, node: str, config: ClusterConfig) -> tuple[str, ...]:
     """Return the arguments of ``ip address`` for a node's multicast group on the interface of its first link.
 
-    The result is empty if the node uses no multicast, if the group or the interface is unknown, or if the
-    replica omits the interface because it leads to no working card.
+    The result is empty if the node uses no multicast, or if the group or the interface is unknown.
     """
     if not config.transport.needs_multicast:
         return ()
@@ -516,7 +518,7 @@ def _group_address_arguments(state: SiteState, node: str, config: ClusterConfig)
     if group is None or first_address is None:
         return ()
     assigned = state.hosts[node].find(first_address)
-    if assigned is None or assigned.interface not in host_table(state.hosts[node], vlans=()).links:
+    if assigned is None:
         return ()
     return f"{group}/{group.max_prefixlen}", "dev", assigned.interface
 

@@ -25,6 +25,7 @@ from multicast_harness._internal.replica.budget import Budget
 from multicast_harness._internal.replica.lab_corosync import LabCorosync
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.site.changes import UnknownNetwork
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.differences import with_resolved_names
 from ..procedures.ordering.search import Goal, OrderSearch
@@ -369,7 +370,8 @@ def _assumptions(request: RehearsalRequest, trial: ProcedureTrial, why_derived: 
     yield from request.rollout.dependencies.crossed_lines(request.rollout.parser.new)
     for reason in _differences_from_site(request.rollout, trial.scenario.slots, why_derived):
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
-    if request.rollout.parser.old.setting.drops_multicast:
+    setting = request.rollout.parser.old.setting
+    if setting.drops_multicast and setting.conditions.network is not UnknownNetwork.DROPS:
         reason = "the network is assumed to drop multicast and to deliver unicast, as reported for OLD"
         yield AssumptionCode.REPLICA_STAND_IN.assumption(file=SOURCE, reason=reason)
     yield from length_assumptions(trial.scenario.slots)

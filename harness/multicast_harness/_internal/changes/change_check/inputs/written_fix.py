@@ -1,7 +1,8 @@
 """Read a folder that ``--write-fix`` has written, as the NEW version of the site that it was written for.
 
 The folder holds only the changed files, each as a whole file, a patch or a list of switch commands. Its index
-lists the inputs of the fix, and stands for them as OLD. It also holds the site options.
+lists the inputs of the fix, and stands for them as OLD. It also holds the site options, and the conditions
+under which the diagnosis has reproduced the fault.
 """
 
 from __future__ import annotations
@@ -24,9 +25,10 @@ from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import FileParser, digest_of
 from multicast_harness._internal.ingest.load import Site, load_site
 from multicast_harness._internal.output import MANIFEST
-from multicast_harness._internal.site.changes import AddressRemoval
+from multicast_harness._internal.site.changes import NO_CONDITIONS, AddressRemoval, FaultConditions
 from multicast_harness._internal.site.patches import apply_hunks, parse_patch
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
+from .fix_conditions import conditions_as_data, conditions_from_data
 from .fix_options import PROFILES, combine_options, options_as_data, options_from_data
 
 INDEX = "mcast-fix.json"
@@ -36,8 +38,8 @@ KEY_SOURCE = "corosync-key.source"
 """The file in a host's folder that names the host whose key it copies. A fix never contains the key."""
 DUPLICATES = "duplicate-addresses.remove"
 """The file in a host's folder with lines of an address and the MAC address of a device that gives it up."""
-_VERSION, _VERSION_WITH_OPTIONS = 1, 2
-"""A release that knows only the first version must reject a fix rather than ignore its options."""
+_VERSION, _VERSION_WITH_OPTIONS, _VERSION_WITH_CONDITIONS = 1, 2, 3
+"""An earlier release must reject a fix rather than ignore its options or conditions."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -48,12 +50,15 @@ class FixIndex:
     originals: Mapping[str, str]
     options: SiteOptions = NO_OPTIONS
     """The site options. The paths of their profiles are relative to the folder."""
+    conditions: FaultConditions = NO_CONDITIONS
 
     def as_text(self) -> str:
         """Return the content of the index file."""
         data = {"version": _VERSION, "inputs": list(self.inputs), "originals": dict(self.originals)}
         if options := options_as_data(self.options):
             data |= {"version": _VERSION_WITH_OPTIONS, "options": options}
+        if self.conditions != NO_CONDITIONS:
+            data |= {"version": _VERSION_WITH_CONDITIONS, "conditions": conditions_as_data(self.conditions)}
         return json.dumps(data, indent=2) + "\n"
 
     @classmethod
@@ -61,12 +66,15 @@ class FixIndex:
         """Parse an index file. Raises InputFileError."""
         try:
             data = json.loads(_read(path))
-            if data["version"] in {_VERSION, _VERSION_WITH_OPTIONS}:
+            if data["version"] in {_VERSION, _VERSION_WITH_OPTIONS, _VERSION_WITH_CONDITIONS}:
                 # Both conversions raise TypeError for a value of the wrong type.
                 inputs = [os.fspath(name) for name in data["inputs"]]
                 originals = {**data["originals"]}
                 options = options_from_data({**data.get("options", {})})
-                return cls(inputs=inputs, originals=originals, options=options)
+                conditions = NO_CONDITIONS
+                if data["version"] == _VERSION_WITH_CONDITIONS:
+                    conditions = conditions_from_data(data["conditions"])
+                return cls(inputs=inputs, originals=originals, options=options, conditions=conditions)
         except (ValueError, KeyError, TypeError, RecursionError):
             pass
         raise InputFileError(f"{path} is damaged or has an unknown format; write the fix again")
@@ -131,7 +139,8 @@ def stored_name(site: Site, member: Member) -> str:
 def load_written_fix(folder: Path, old: Site) -> Site:
     """Return OLD with the changes in the folder of a fix. Raises InputFileError."""
     originals = {stored_name(old, member): member for member in all_files(old.inputs)}
-    _require_originals(folder, originals)
+    index = FixIndex.read(folder / INDEX)
+    _require_originals(folder, index, originals)
     changed: dict[str, Member] = {}
     key_sources = {}
     removals: list[AddressRemoval] = []
@@ -153,7 +162,9 @@ def load_written_fix(folder: Path, old: Site) -> Site:
             member = originals.get(name) or _added_file(name, originals)
             changed[name] = member.with_text(_read(path))
     new = with_changed_files(old, folder.as_posix(), changed)
-    return replace(new, key_sources=key_sources, address_removals=tuple(removals))
+    return replace(
+        new, key_sources=key_sources, address_removals=tuple(removals), conditions=index.conditions
+    )
 
 
 def _read_removals(path: Path) -> list[AddressRemoval]:
@@ -176,9 +187,9 @@ def _read_key_source(path: Path, old: Site) -> str:
     return source
 
 
-def _require_originals(folder: Path, originals: Mapping[str, Member]) -> None:
+def _require_originals(folder: Path, index: FixIndex, originals: Mapping[str, Member]) -> None:
     """Raise InputFileError unless OLD contains the versions of the files for which a fix was written."""
-    for name, digest in FixIndex.read(folder / INDEX).originals.items():
+    for name, digest in index.originals.items():
         if name not in originals or digest_of(originals[name]).hex() != digest:
             raise InputFileError(
                 f"{folder} was written for a version of {name} that OLD does not contain; give the inputs of "

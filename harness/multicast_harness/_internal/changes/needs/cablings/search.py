@@ -10,8 +10,6 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.wiring import (
     STAND_IN,
@@ -20,6 +18,7 @@ from multicast_harness._internal.ingest.site_network.wiring import (
     Subnet,
     tagged_addresses,
 )
+from multicast_harness._internal.site.changes import NO_CONDITIONS
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.port_index import member_vlans
 from ..assessment import Assessment
@@ -27,9 +26,9 @@ from ..flows import NamedFlow
 from ..start_state.start_comparison import agrees_with_evidence, observed_pattern
 from ..state import RolloutSetting, SiteState
 from ..versions import Versions, resolve_versions
+from .fault_conditions import choose_conditions, with_conditions
 from .open_links import End, FreePort, OpenLink, OpenLinks
 from .port_history import PortHistory
-from .snooping import default_selected_by_evidence
 from .stated_multicast import with_stated_multicast
 
 UNMANAGED = "unmanaged"
@@ -88,7 +87,7 @@ class Cablings:
         self._resolve_versions: Callable[[_Assumed], Versions] = partial(
             resolve_versions, sites, fencing, flows, ignored
         )
-        self._selected_default: SelectedDefault | None = None
+        self._conditions = NO_CONDITIONS
         self.old_site = sites[0]
         self.versions = self._resolve({})
         self.missing_switches = _stated_missing_switches(self.old_site, self.versions)
@@ -104,22 +103,13 @@ class Cablings:
         self._vlans: dict[Subnet | None, int | None] = {}
         if self.open.links:
             self._choose()
-        self._selected_default = default_selected_by_evidence(self.old, self.old_site)
-        if self._selected_default is not None:
-            self.versions = self._resolve(self._assumed)
+        self._conditions = choose_conditions(self.versions, self.old_site, diagnosed=sites[1].conditions)
+        self.versions = with_conditions(self.versions, self.old_site, self._conditions)
         self.versions = with_stated_multicast(self.versions, self.old_site)
 
     def _resolve(self, assumed: _Assumed) -> Versions:
-        """Return the versions with some assumed cables, and the vendor default that the evidence selects."""
-        versions, selected = self._resolve_versions(assumed), self._selected_default
-        if selected is None:
-            return versions
-        setting = replace(versions.states[0].setting, selected_default=selected)
-        reason = f"the observed fault appears only if {selected.text}, so that value is used"
-        file = self.old_site.arguments[0] if self.old_site.arguments else ""
-        assumption = AssumptionCode.PROFILE_VALUE.assumption(file=file, reason=reason, selected=selected.key)
-        states = tuple(replace(state, setting=setting) for state in versions.states)
-        return replace(versions, states=states, assumptions=(assumption, *versions.assumptions))
+        """Return the versions with some assumed cables, under the conditions of the fault."""
+        return with_conditions(self._resolve_versions(assumed), self.old_site, self._conditions)
 
     @property
     def old(self) -> SiteState:

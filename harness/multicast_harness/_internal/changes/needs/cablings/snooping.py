@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of
-from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
 from multicast_harness._internal.ingest.load import Site
 from ..multicast import MulticastDelivery
-from ..start_state.start_comparison import agrees_with_evidence, observed_pattern
+from ..start_state.start_comparison import observed_pattern
 from ..state import SiteState
 from ..unknown_queriers import describe_unknown_querier, switch_queriers
 from .stated_multicast import (
@@ -120,21 +118,6 @@ def question_about_flooding(old: SiteState, states: Iterable[SiteState]) -> Snoo
                 "add --profile",
                 AssumptionCode.PROFILE_VALUE,
             )
-    return None
-
-
-def default_selected_by_evidence(old: SiteState, site: Site) -> SelectedDefault | None:
-    """Return the alternative to a vendor default with which OLD has the fault that its evidence shows.
-
-    Return None if OLD needs no alternative, or if none of them agrees with the evidence.
-    """
-    connections = multicast_connections(old)
-    if not connections or all(observed_pattern(old, site).holds.values()) or agrees_with_evidence(old, site):
-        return None
-    defaults = MulticastDelivery(old).used_defaults(connections[0])
-    for selected in list_alternatives(map(unknown_of, defaults)):
-        if agrees_with_evidence(replace(old, setting=replace(old.setting, selected_default=selected)), site):
-            return selected
     return None
 
 

@@ -6,17 +6,19 @@ model floods, which gives the result of both explanations as long as the conditi
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.packets import denies_packet
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of
-from multicast_harness._internal.ingest.draft.measured_profiles import SelectedDefault, list_alternatives
+from multicast_harness._internal.ingest.draft.measured_profiles import list_alternatives
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import OwnAddress
 from multicast_harness._internal.net.protocols.firewall.packet import Direction
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.changes import FaultConditions, SelectedDefault
 from multicast_harness._internal.site.port_index import member_vlans
 from multicast_harness._internal.site.vlan_ranges import format_vlans
 from multicast_harness._internal.site_options import MULTICAST_LOST
@@ -85,7 +87,7 @@ def with_stated_multicast(versions: Versions, site: Site) -> Versions:
         assumption = AssumptionCode.QUERIER.assumption(file=file, reason=reason)
     elif is_lost and (selected := _default_that_loses_multicast(old)):
         # This guess lets a useless repair fail. It withholds a pass, because the real cause may differ.
-        setting = replace(setting, selected_default=selected)
+        setting = replace(setting, conditions=replace(setting.conditions, default=selected))
         reason = f"multicast is assumed to be lost because {selected.text}"
         assumption = AssumptionCode.PROFILE_VALUE.assumption(
             file=file, reason=reason, reversed_by=selected.key
@@ -97,10 +99,15 @@ def with_stated_multicast(versions: Versions, site: Site) -> Versions:
     return replace(versions, states=states, assumptions=(assumption, *versions.assumptions))
 
 
-def _default_that_loses_multicast(old: SiteState) -> SelectedDefault | None:
+def alternative_defaults(old: SiteState) -> Iterator[SelectedDefault]:
+    """Yield the alternatives to the unverified vendor defaults on which the cluster's multicast depends."""
     defaults = MulticastDelivery(old).used_defaults(multicast_connections(old)[0])
-    for selected in list_alternatives(map(unknown_of, defaults)):
-        if lost_connections(replace(old, setting=replace(old.setting, selected_default=selected))):
+    return list_alternatives(map(unknown_of, defaults))
+
+
+def _default_that_loses_multicast(old: SiteState) -> SelectedDefault | None:
+    for selected in alternative_defaults(old):
+        if lost_connections(old.with_conditions(FaultConditions(default=selected))):
             return selected
     return None
 
