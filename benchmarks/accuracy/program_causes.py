@@ -5,11 +5,12 @@ python -m benchmarks.accuracy.program_causes [--every N] [NAME ...]
 For each fault variant, the model finds the longest loss of a multicast stream at a member, and explains a
 datagram in its middle. The variant then runs in virtual time up to that datagram, with feed.py
 as the sender and the receivers. Join and leave steps start and kill the receivers. The causes are the same if
-the report of the programs has the same sentences, apart from times and notation. "not lost" means that the
-receiver printed the datagram, so that the programs did not reproduce the fault.
+the report of the programs has the same sentences, apart from times, notation and two cautious wordings.
+"not lost" means that the receiver printed the datagram, so that the lab treats programs and streams
+differently. Like a stream, a receiver keeps running if its join fails.
 
 Variants with emulated host stacks are left out, because only streams use those stacks. The exit code is 1 if
-a report stops at another device than the stream, or if fewer than 90% of the causes are the same.
+any cause differs.
 """
 
 from __future__ import annotations
@@ -37,15 +38,16 @@ from support.scenarios import feed
 from support.scenarios.bundled import PLANS
 
 MIN_LOST = 4
-TARGET = 0.9
 OPERATIONS = {ActionKind.JOIN: ProgramOperation.START, ActionKind.LEAVE: ProgramOperation.KILL}
 DETAILS = re.compile(r"[\d.]+ s\b|the start| \(VLAN \d+\)| \[\d+:\d+\]|iptables -P |:| -m udp")
 VLAN_OR_INTERFACE = re.compile(r"\b([a-z][\w-]*)\.\w+")
 NO_QUERIER = re.compile(r"(No switch, router or host in the network runs|The scenario defines no) [^.]*")
+FAILED_JOIN = re.compile(r"has not joined (\S+), probably")
 
 
 def normalise(cause: str) -> str:
-    """Remove times, counters and differences in notation. A lab words a missing querier more cautiously."""
+    """Remove times, counters, notation, and the caution about a program's queries and failed joins."""
+    cause = FAILED_JOIN.sub(r"could not join \1", cause)
     return NO_QUERIER.sub("No querier", DETAILS.sub("", VLAN_OR_INTERFACE.sub(r"\1", cause)))
 
 
@@ -77,12 +79,18 @@ def find_stream_loss(plan: Plan) -> tuple[PlanStream, Explanation] | None:
 
 def with_programs(plan: Plan, stream: PlanStream, loss: Explanation) -> Plan:
     """Replace a stream with programs, and end the plan just after the lost datagram."""
+    replaced = [stream]
+    if plan.host(loss.receiver).most_memberships:
+        replaced = [other for other in plan.streams if other.name == stream.name]
+    earlier = replaced[: replaced.index(stream)]
 
     def program(role: str, name: str, *arguments: object) -> PlanProgram:
         host = plan.host(name)
         options = ["--group", stream.group, "--port", stream.port]
         if not host.lacks_default_route:
             options += ["--interface", host.interface]
+        if host.most_memberships:  # such a host joins all groups of a stream on one socket
+            options += ["--earlier-groups", *(other.group for other in earlier)]
         argv = tuple(map(str, (sys.executable, "-IS", feed.__file__, *arguments, *options)))
         return PlanProgram(name=f"{role}-{host.interface}", host=host.owner, line=1, argv=argv, may_exit=True)
 
@@ -107,7 +115,7 @@ def with_programs(plan: Plan, stream: PlanStream, loss: Explanation) -> Plan:
     )
     return replace(
         plan,
-        streams=tuple(other for other in plan.streams if other is not stream),
+        streams=tuple(other for other in plan.streams if other not in replaced),
         programs=(*receivers.values(), sender),
         actions=tuple(actions),
         expectations=(),
@@ -154,10 +162,7 @@ def main() -> int:
             filter(None, (compare(plan, Path(folder)) for plan in selected[:: arguments.every]))
         )
     print(f"{results.total()} variants: {dict(results)}")
-    return int(
-        results["other device"] > 0
-        or results["same cause"] < TARGET * (results.total() - results["not lost"])
-    )
+    return int(results["same cause"] < results.total())
 
 
 if __name__ == "__main__":

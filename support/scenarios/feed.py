@@ -15,6 +15,7 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser()
     parser.add_argument("roles", nargs="+", choices=["send", "join", "bind", "read"])
     parser.add_argument("--group", default="239.1.2.3")
+    parser.add_argument("--earlier-groups", nargs="*", default=[], help="groups that the socket joins first")
     parser.add_argument("--port", type=int, default=5000)
     parser.add_argument("--address", default="", help="the address to bind")
     parser.add_argument("--interface")
@@ -39,6 +40,8 @@ def group_request(index: int, *addresses: str) -> bytes:
 
 def join(sock: socket.socket, index: int, args: argparse.Namespace) -> None:
     level = socket.IPPROTO_IPV6 if sock.family == socket.AF_INET6 else socket.IPPROTO_IP
+    for group in args.earlier_groups:
+        sock.setsockopt(level, MCAST_JOIN_GROUP, group_request(index, group))
     for source in args.sources:
         sock.setsockopt(level, MCAST_JOIN_SOURCE_GROUP, group_request(index, args.group, source))
     if not args.sources:
@@ -71,7 +74,10 @@ def main() -> None:
     if "bind" in args.roles:
         sock.bind((args.address, args.port))
     if "join" in args.roles:
-        join(sock, index, args)
+        try:
+            join(sock, index, args)
+        except OSError as error:
+            print(error)
     print("ready")
     if "send" in args.roles:
         send(sock, index, args)

@@ -33,7 +33,13 @@ DUAL = (
 )
 JUMBO = FLAT.replace("pub: {", "pub: {mtu: 9000, ").replace("querier: on", "querier: on, mtu: 1500")
 CORRUPT = "impair: {corrupt: 100%, larger_than: 1000}"
+BONDED_BRIDGE = (
+    "switches: {sw: {count: 2, profile: juniper-ex}, "
+    "br: {profile: linux-bridge, bond: {mode: active-backup, on: [sw1, sw2]}}}, "
+    "links: [[sw1, sw2]], nodes: {pub: {on: sw2}, sub: {on: br}}"
+)
 RECEIVE = "bind join read"
+TWENTY_GROUPS = " ".join(f"239.9.9.{number}" for number in range(1, 21))
 MDNS = "--group 224.0.0.251 --port 5353"
 MDNS6 = "--group ff02::fb --port 5353 --interface eth0"
 PERL_RECEIVER = """
@@ -96,6 +102,8 @@ FAULTS = {
         "corrupts",
     ),
     "other group": (FLAT, "", f"{RECEIVE} --group 239.1.2.4", "sub", "239.1.2.4"),
+    "no route": (FLAT.replace("sub: {", "sub: {default_route: none, "), "", RECEIVE, "sub", "default route"),
+    "group limit": (FLAT, "", f"{RECEIVE} --earlier-groups {TWENTY_GROUPS}", "sub", "igmp_max_memberships"),
     "other port": (FLAT, "", f"{RECEIVE} --port 5001", "sub", "5001"),
     "unicast bind": (FLAT, "", f"{RECEIVE} --address sub", "sub", "10.77.0.2"),
     "other interface": (DUAL, "", f"{RECEIVE} --interface eth1", "sw1", "eth1"),
@@ -189,6 +197,15 @@ def test_a_late_join_is_named_after_both_programs_have_exited(opened):
         lab.sleep(5)
         receiver.stop()
     assert_loss(lab, "sub", "until 5.")
+
+
+def test_a_bond_failover_resends_the_reports_of_a_program(opened):
+    with opened(BONDED_BRIDGE) as lab:
+        start(lab, "sub", RECEIVE)
+        lab.sleep(5)
+        assert "239.1.2.3" not in lab.tables("sw2").groups
+        lab.do(link_down=["br", "sw1"])
+        lab.wait_until(lambda: "239.1.2.3" in lab.tables("sw2").groups, within=5)
 
 
 def test_a_sender_without_carrier_is_named(opened):

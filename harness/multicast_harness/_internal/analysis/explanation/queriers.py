@@ -52,23 +52,25 @@ def trace_never_queried(case: TracedDatagram, switch: str) -> Iterator[Evidence]
     if running:
         yield from _queries_not_received(case, switch, running[0])
         return
-    attached = (host.name for host in case.scene.plan.hosts if host.switch in domain)
+    programs = describe_programs(
+        case, *(host.name for host in case.scene.plan.hosts if host.switch in domain)
+    )
+    has_program_queried = programs and any(map(case.queries, domain))
+    querier = f"{case.protocol.upper()} querier"
     changed = _cite_missing_querier(case, switch, elsewhere)
     if stopped:
         yield root_cause(f"the querier on {stopped[0]} was {describe_querier_change(case, stopped[0])}")
-    elif describe_programs(case, *attached) and (not elsewhere or any(map(case.queries, domain))):
-        querier = f"{case.protocol.upper()} querier"
-        yield root_cause(
-            f"the scenario defines no {querier} in this network, and no query from a program has reached "
-            f"{switch}"
-        )
-    elif elsewhere:
+    elif elsewhere and not has_program_queried:
         yield root_cause(_other_domain(case, switch, elsewhere) + changed)
-    elif _other_protocol(case, domain):
+    elif _other_protocol(case, domain) and not has_program_queried:
         present, missing = ("MLD", "IGMP") if case.protocol == "igmp" else ("IGMP", "MLD")
         yield root_cause(f"the network has an {present} querier but no {missing} querier{changed}")
+    elif programs:
+        yield root_cause(
+            f"the scenario defines no {querier} in this network{changed}, and no query from a program has "
+            f"reached {switch}"
+        )
     else:
-        querier = f"{case.protocol.upper()} querier"
         yield root_cause(f"no switch, router or host in the network runs an {querier}{changed}")
 
 

@@ -11,6 +11,8 @@ from ..observations.membership import INTERFACE_CHANGED
 from ..observations.phrases import count, format_time, names
 from .subject import TracedDatagram
 
+NO_ROUTE_TO_GROUP = "its socket relies on a default route, and it has none"
+
 
 def explain_not_reported(case: TracedDatagram) -> str:
     """Explain why the receiver's membership reports do not request the traced datagram.
@@ -77,7 +79,12 @@ def lacks_route(case: TracedDatagram, host: str) -> bool:
 
 
 def _no_route(case: TracedDatagram) -> str:
-    return f"could not join {case.group} because its socket relies on a default route, and it has none"
+    return f"could not join {case.group} because {NO_ROUTE_TO_GROUP}"
+
+
+def describe_group_limit(limit: int) -> str:
+    """Return a clause which states that a socket cannot join any more IPv4 groups."""
+    return f"its socket has reached the limit of {count(limit, 'group')} (net.ipv4.igmp_max_memberships)"
 
 
 def _join_error(case: TracedDatagram) -> str:
@@ -96,10 +103,7 @@ def _join_error(case: TracedDatagram) -> str:
     most = case.scene.hosts[case.receiver].most_memberships
     if case.stream.group.version == 6 or _count_groups(case) < most:
         return f"could not join {case.group} because the kernel returned an error: {error}"
-    return (
-        f"could not join {case.group} because its socket has reached the limit of {count(most, 'group')} "
-        "(net.ipv4.igmp_max_memberships)"
-    )
+    return f"could not join {case.group} because {describe_group_limit(most)}"
 
 
 def _count_groups(case: TracedDatagram) -> int:

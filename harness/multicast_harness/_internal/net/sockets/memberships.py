@@ -9,11 +9,13 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 
-from ..wire.membership import Address
+from ..protocols.dialect import source_specific
+from ..protocols.effects import FilterMode, SourceFilter
+from ..wire.membership import Address, is_automatic
 
 THREAD_PROC_NET = Path("/proc/thread-self/net")
 """The /proc/net directory of the calling thread's namespace."""
@@ -54,25 +56,39 @@ def parse_igmp6(text: str) -> Iterator[tuple[str, Address]]:
     return ((interface, group) for _, interface, group, _ in _igmp6_rows(text))
 
 
-def parse_source_filters(igmp: str, igmp6: str, filters: str) -> dict[tuple[str, Address], str]:
-    """Map each (interface, group) pair to its filter, such as "include 10.0.0.1" or "exclude 10.0.0.1".
+def read_table(name: str) -> str:
+    """Return a file in /proc/net of the calling thread's namespace, or "" if the kernel lacks it."""
+    try:
+        return (THREAD_PROC_NET / name).read_bytes().decode(errors="replace")
+    except FileNotFoundError:
+        return ""
 
-    ``filters`` is the text of /proc/net/mcfilter and mcfilter6, which count the sockets for each source. A
-    filter is empty unless these counts prove that it applies to all sockets.
-    """
-    counts: dict[tuple[str, Address], dict[str, tuple[int, int]]] = {}
-    for index, *addresses, including, excluding in _FILTER.findall(filters):
+
+def source_filters(read: Callable[[str], str] = read_table) -> dict[tuple[str, Address], SourceFilter]:
+    """Map each (interface, group) pair to its source filter, without the kernel's own memberships."""
+    counts: dict[tuple[str, Address], dict[Address, tuple[int, int]]] = {}
+    for index, *addresses, including, excluding in _FILTER.findall(read("mcfilter") + read("mcfilter6")):
         group, source = (ip_address(bytes.fromhex(address)) for address in addresses)
-        counts.setdefault((index, group), {})[str(source)] = int(including), int(excluding)
+        counts.setdefault((index, group), {})[source] = int(including), int(excluding)
     found = {}
-    for index, interface, group, users in (*_igmp_rows(igmp, sys.byteorder), *_igmp6_rows(igmp6)):
-        sources = counts.get((index, group), {})
-        if any(including >= users for including, _ in sources.values()):
-            found[interface, group] = " ".join(("include", *sources))
-        else:
-            blocked = [source for source, (_, excluding) in sources.items() if excluding >= users]
-            found[interface, group] = " ".join(("exclude", *blocked)) if blocked else ""
+    rows = (*_igmp_rows(read("igmp"), sys.byteorder), *_igmp6_rows(read("igmp6")))
+    for index, interface, group, sockets in rows:
+        if not is_automatic(group):
+            found[interface, group] = _infer_filter(group, sockets, counts.get((index, group), {}))
     return found
+
+
+def _infer_filter(group: Address, sockets: int, counts: dict[Address, tuple[int, int]]) -> SourceFilter:
+    """Derive a filter from the numbers of sockets that include and that exclude each source.
+
+    The kernel does not show the filter mode. Unless all sockets include one source, one of them may accept
+    any source, which is assumed outside the range for source-specific multicast.
+    """
+    sources = sorted(counts, key=int)
+    needed = 1 if source_specific(group) else sockets
+    if any(including >= needed for including, _ in counts.values()):
+        return SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sources))
+    return SourceFilter(sources=tuple(source for source in sources if counts[source][1] >= sockets))
 
 
 def _igmp_rows(text: str, byte_order: str) -> Iterator[_Row]:

@@ -199,7 +199,7 @@ class ObservedDatagram:
         )
 
     def _receiver_hop(self, traced: Explanation | None, *, has_arrived: bool) -> Hop:
-        obstacle = explain_membership(self._log, self.sent)
+        obstacle = explain_membership(self.target, self._log, self.sent)
         if has_arrived:
             obstacle = obstacle or self._explain_filters(traced) or explain_sockets(self._log, self.sent)
         member = f"is a member of {self.sent.group} on {', '.join(self._joined) or 'every interface'}"

@@ -21,12 +21,13 @@ from multicast_harness._internal.analysis.observations.multicast import (
     SocketsSeen,
 )
 from multicast_harness._internal.net.wire.membership import is_automatic
+from multicast_harness._internal.plan.types.model import PlanHost
 from ..model import Explanation, HopKind
 from ..network_state import NetworkState
 from ..reasons import sentences
 from .datagram import MAX_TRANSIT_S, ObservedDatagram
 from .silence import explain_silence
-from .sockets import JOIN_DELAY_S
+from .sockets import JOIN_DELAY_S, find_join_obstacle
 
 _MAX_TRACES = 200
 _MAX_LOSSES = 3
@@ -75,7 +76,8 @@ def _expected_flows(history: History, at_s: float) -> Iterator[tuple[list[FlowSe
             for receiver in history.multicast.values():
                 if receiver is sender or _is_stream(history, channel, sender.host, receiver.host):
                     continue
-                if (until_s := _waits_until(receiver, channel, at_s)) is not None:
+                until_s = _waits_until(history.plan.host(receiver.host), receiver, channel, at_s)
+                if until_s is not None:
                     yield records, receiver, until_s
 
 
@@ -98,23 +100,25 @@ def _own_records(log: MulticastLog, channel: Channel) -> list[FlowSeen]:
     return [seen for seen in log.sent[channel] if is_own[seen.source]]
 
 
-def _waits_until(log: MulticastLog, channel: Channel, at_s: float) -> float | None:
+def _waits_until(host: PlanHost, log: MulticastLog, channel: Channel, at_s: float) -> float | None:
     """Return the last time up to ``at_s`` at which a host waited for a channel, or None if it never did."""
     until_s = at_s
     for sample in reversed(log.samples):
         if sample.previous_s > at_s:
             continue
-        if _is_waiting(log, sample, channel):
+        if _is_waiting(host, log, sample, channel):
             return until_s
         until_s = min(until_s, sample.at_s - JOIN_DELAY_S)
     return None
 
 
-def _is_waiting(log: MulticastLog, sample: SocketsSeen, channel: Channel) -> bool:
+def _is_waiting(host: PlanHost, log: MulticastLog, sample: SocketsSeen, channel: Channel) -> bool:
     has_joined, has_port = channel.group in sample.groups, channel.port in sample.ports
     if not channel.port or has_joined == has_port:
         return has_joined
-    if is_automatic(ip_address(channel.group)):
+    if is_automatic(ip_address(channel.group)) or (
+        has_port and find_join_obstacle(host, sample, channel.group)
+    ):
         return True
     served = [other for other in log.arrived if other.group in sample.groups and other.port in sample.ports]
     if has_port:

@@ -18,12 +18,15 @@ from multicast_harness._internal.analysis.observations.phrases import format_tim
 from multicast_harness._internal.analysis.observations.switch_log import read_filter
 from multicast_harness._internal.net.protocols.effects import FilterMode, SourceFilter
 from multicast_harness._internal.net.wire.membership import is_automatic
+from multicast_harness._internal.plan.types.model import PlanHost
 from multicast_harness._internal.text import abbreviate, count
+from ..receiver_groups import NO_ROUTE_TO_GROUP, describe_group_limit
 
 JOIN_DELAY_S = 0.05
 """The longest time between a join and the sample that its membership report triggers."""
 _UNREAD_S = 2.0
 _MAX_LISTED = 4
+_DEFAULT_GROUP_LIMIT = 20
 
 
 def memberships_at(log: MulticastLog, group: str, at_s: float) -> dict[str, SourceFilter]:
@@ -32,14 +35,14 @@ def memberships_at(log: MulticastLog, group: str, at_s: float) -> dict[str, Sour
     return {interface: read_filter(text) for interface, text in joined.items()}
 
 
-def explain_membership(log: MulticastLog, datagram: FlowSeen) -> str:
+def explain_membership(host: PlanHost, log: MulticastLog, datagram: FlowSeen) -> str:
     """Explain why a host's memberships do not include a datagram."""
     group, at_s = datagram.group, datagram.at_s
     if is_automatic(ip_address(group)):
         return ""
     joined = memberships_at(log, group, at_s)
     if not joined:
-        return _explain_missing_join(log, group, at_s)
+        return _explain_missing_join(host, log, group, at_s)
     if set(joined) == {"lo"}:
         return f"has joined {group} only on the loopback interface"
     filters = list(joined.values())
@@ -51,7 +54,19 @@ def explain_membership(log: MulticastLog, datagram: FlowSeen) -> str:
     return f"accepts {group} only from {sources}, but the source is {datagram.source}"
 
 
-def _explain_missing_join(log: MulticastLog, group: str, at_s: float) -> str:
+def find_join_obstacle(host: PlanHost, sample: SocketsSeen, group: str) -> str:
+    """Return the likely reason why the kernel would reject a join, or "". Failed calls are not observed."""
+    address = ip_address(group)
+    ipv4_groups = sum(":" not in joined for joined in sample.groups)
+    if host.lacks_route_to(address) and not ipv4_groups:
+        return NO_ROUTE_TO_GROUP
+    # The kernel does not show which socket has joined a group, so only the exact number is evidence.
+    if address.version == 4 and ipv4_groups == (host.most_memberships or _DEFAULT_GROUP_LIMIT):
+        return describe_group_limit(ipv4_groups)
+    return ""
+
+
+def _explain_missing_join(host: PlanHost, log: MulticastLog, group: str, at_s: float) -> str:
     times = [sample.at_s for sample in log.samples if group in sample.groups]
     if earlier := [joined_s for joined_s in times if joined_s <= at_s]:
         left_s = min(
@@ -60,6 +75,8 @@ def _explain_missing_join(log: MulticastLog, group: str, at_s: float) -> str:
         return f"left {group} at {format_time(left_s)}"
     if times:
         return f"did not join {group} until {format_time(times[0])}, after the datagram was sent"
+    if obstacle := find_join_obstacle(host, log.sample_at(at_s), group):
+        return f"has not joined {group}, probably because {obstacle}"
     others = abbreviate(list(dict.fromkeys(log.sample_at(at_s).groups)), _MAX_LISTED)
     return f"has not joined {group}" + (f"; it is a member of {others}" if others else "")
 

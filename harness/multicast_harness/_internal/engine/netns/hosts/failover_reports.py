@@ -8,20 +8,18 @@ in the protocol version that the kernel uses, and sends them through the node's 
 from __future__ import annotations
 
 import random
-from pathlib import Path
 
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, Send, SourceFilter
 from multicast_harness._internal.net.protocols.host import NO_SOURCE, MembershipHost
 from multicast_harness._internal.net.protocols.host_config import HostConfig
 from multicast_harness._internal.net.protocols.interface_state import InterfaceFilters
+from multicast_harness._internal.net.sockets.memberships import read_table, source_filters
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.addresses import mac_bytes
 from multicast_harness._internal.plan.types.model import PlanHost
 from ..linux.sockets import announce, index_of
 from .router import StackSender
-
-_IGMP = Path("/proc/thread-self/net/igmp")
 
 
 class FailoverReporter:
@@ -65,14 +63,23 @@ class FailoverReporter:
 
     def send(self) -> None:
         """Report all memberships immediately."""
+        memberships = self._memberships()
         for dialect, sender in self._senders.items():
             machine = MembershipHost(self._config(dialect), random.Random(0))  # noqa: S311  its delays are unused
-            for group, wanted in self._wanted.items():
-                if Dialect.of(group) is dialect and wanted != NO_SOURCE:
+            for group, wanted in memberships.items():
+                if Dialect.of(group) is dialect:
                     machine.join(group, 0.0, wanted)
             for effect in machine.report_again():
                 if isinstance(effect, Send):
                     sender.send(effect.frame)
+
+    def _memberships(self) -> dict[Address, SourceFilter]:
+        """Return the filter of each group. Only the kernel knows the groups of user programs."""
+        found = {group: wanted for group, wanted in self._wanted.items() if wanted != NO_SOURCE}
+        for (interface, group), wanted in source_filters().items():
+            if interface == self._host.interface:
+                found.setdefault(group, wanted)
+        return found
 
     def _config(self, dialect: Dialect) -> HostConfig:
         host, of_igmp = self._host, dialect is Dialect.IGMP
@@ -81,9 +88,7 @@ class FailoverReporter:
             mac=mac_bytes(host.mac),
             prefix_length=self._prefix_length if of_igmp else 64,
             dialect=dialect,
-            version=igmp_version(_IGMP.read_text(encoding="ascii"), host.interface)
-            if of_igmp
-            else self._mld_version,
+            version=igmp_version(read_table("igmp"), host.interface) if of_igmp else self._mld_version,
             mtu=host.mtu,
             linux=True,
         )

@@ -13,6 +13,7 @@ from pathlib import Path
 from multicast_harness._internal.net.sockets import groups
 from multicast_harness._internal.net.sockets.bpf import UDP6_TO_GROUPS, UDP_TO_GROUPS, attach
 from multicast_harness._internal.net.sockets.groups import InterfaceSelector, sockaddr
+from multicast_harness._internal.net.sockets.memberships import read_table
 from multicast_harness._internal.net.sockets.packet import grow_buffer
 from multicast_harness._internal.net.wire import ethernet, ipv6
 from multicast_harness._internal.net.wire.membership import Address
@@ -195,10 +196,7 @@ def snmp_counter(protocol: str, name: str) -> int:
 
 
 def _read_rows(file: str, prefix: str) -> list[list[str]]:
-    path = Path("/proc/thread-self/net", file)
-    if not path.exists():
-        return []
-    return [line.split() for line in path.read_text(encoding="ascii").splitlines() if line.startswith(prefix)]
+    return [line.split() for line in read_table(file).splitlines() if line.startswith(prefix)]
 
 
 def frames_received(interfaces: Iterable[str]) -> int:

@@ -7,12 +7,9 @@ from contextlib import suppress
 from ipaddress import IPv6Address
 
 from multicast_harness._internal.analysis.observations.multicast import SocketsSeen
-from multicast_harness._internal.net.sockets.memberships import (
-    THREAD_PROC_NET,
-    parse_source_filters,
-)
+from multicast_harness._internal.net.sockets.memberships import THREAD_PROC_NET, source_filters
 from multicast_harness._internal.net.sockets.udp_table import parse_udp_row
-from multicast_harness._internal.net.wire.membership import Address, is_automatic
+from multicast_harness._internal.net.wire.membership import Address
 
 _FILES = ("igmp", "igmp6", "mcfilter", "mcfilter6", "udp", "udp6")
 _READ_SIZE = 1 << 12
@@ -29,9 +26,7 @@ class SocketTables:
 
     def read(self, host: str) -> SocketsSeen:
         """Return the current state, without a time. The kernel's own memberships are omitted."""
-        filters = self._text("mcfilter") + self._text("mcfilter6")
-        memberships = parse_source_filters(self._text("igmp"), self._text("igmp6"), filters)
-        joined = [(interface, group) for interface, group in memberships if not is_automatic(group)]
+        joined = source_filters(self._text)
         lines = (self._text("udp") + self._text("udp6")).splitlines()
         rows = sorted(filter(None, map(parse_udp_row, lines)), key=lambda row: row.port)
         return SocketsSeen(
@@ -39,7 +34,7 @@ class SocketTables:
             host=host,
             groups=tuple(str(group) for _, group in joined),
             interfaces=tuple(interface for interface, _ in joined),
-            filters=tuple(memberships[membership] for membership in joined),
+            filters=tuple(map(str, joined.values())),
             addresses=tuple(_without_mapping(row.address) for row in rows),
             ports=tuple(row.port for row in rows),
             queued=tuple(row.receive_queue for row in rows),
