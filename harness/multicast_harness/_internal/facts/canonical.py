@@ -64,6 +64,7 @@ def with_canonical_addresses(value: _T) -> _T:
     return result  # type: ignore[no-any-return]  # each branch keeps the type
 
 
+@lru_cache(maxsize=4096)
 def parse_ip_address(text: str) -> tuple[IPv4Address | IPv6Address, ...]:
     """Parse text as an IP address. Return a tuple with that address, or an empty tuple if it is invalid."""
     try:

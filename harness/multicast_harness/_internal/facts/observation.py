@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import ClassVar
@@ -24,10 +24,11 @@ class Place:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class DescribedFact(ABC):
+class DescribedFact:
     """A fact about the host or switch ``where``, parsed from the input line ``at``.
 
-    Each type of fact describes and classifies itself, so that no registry has to list it.
+    Each type of fact describes and classifies itself, so that no registry has to list it. The class does
+    not derive from ABC, whose ``isinstance`` is several times slower. mypy enforces the abstract method.
     """
 
     subject: ClassVar[str] = ""

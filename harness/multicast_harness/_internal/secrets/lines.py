@@ -203,6 +203,11 @@ def _closing_delimiter(line: str, *, is_secret: bool) -> str:
     return '"' if is_open and not _COMMENT.match(line) else ""
 
 
+@lru_cache(maxsize=4096)
+def _has_keyword(line: str) -> bool:
+    return not _COMMENT.match(line) and any(map(is_keyword, WORD.finditer(line)))
+
+
 def _dependent(lines: Sequence[str], redacted: Sequence[str]) -> Iterator[int]:
     """Yield the indexes of the configuration lines that must be redacted because of the preceding lines.
 
@@ -222,7 +227,7 @@ def _dependent(lines: Sequence[str], redacted: Sequence[str]) -> Iterator[int]:
         is_hidden = continues or is_wrapped or section_indent is not None or (in_secret_menu and not is_menu)
         if is_hidden and not _STRUCTURE.fullmatch(line):
             yield index
-        has_keyword = not _COMMENT.match(line) and any(map(is_keyword, WORD.finditer(line)))
+        has_keyword = _has_keyword(line)
         may_be_secret = is_hidden or has_keyword or is_hook(line) or line != redacted[index]
         continues = may_be_secret and line.rstrip().endswith("\\")
         may_wrap = has_keyword or is_wrapped or POSITIONAL.search(line) is not None

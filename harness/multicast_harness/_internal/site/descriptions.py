@@ -79,8 +79,10 @@ def words(text: str) -> _Words:
 
 def contains_name(text: str, name: str) -> bool:
     """Return whether text contains an interface name or address, as ``SERVER_n1_eno1`` contains ``eno1``."""
+    if not name or name.casefold() not in text.casefold():  # saves compiling a pattern for each name
+        return False
     pattern = rf"(?<![a-z0-9]){re.escape(name)}(?![a-z0-9])"
-    return bool(name) and re.search(pattern, text, re.IGNORECASE) is not None
+    return re.search(pattern, text, re.IGNORECASE) is not None
 
 
 def link_labels(number: int) -> tuple[str, ...]:

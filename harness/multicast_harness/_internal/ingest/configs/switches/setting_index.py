@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from functools import lru_cache
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.devices import Device, Port, RoutedInterface, Vlan, vlan_subject
@@ -25,6 +26,7 @@ _JUNOS_INTERFACE = re.compile(
     r"interfaces (?P<name>\S+)(?: unit (?P<unit>\S+))?(?:(?<= 0) family ethernet-switching| family bridge)? ?"
 )
 _JUNOS_VLAN = re.compile(r"(?:vlans|bridge-domains) \S+ ")
+_compile = lru_cache(maxsize=1024)(re.compile)  # other patterns would evict these from the cache of ``re``
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -89,7 +91,7 @@ class SettingIndex:
 
         Each distinct text is tested only once, because most statements are repeated for many ports.
         """
-        matches = filter(None, map(re.compile(pattern).fullmatch, self._by_text))
+        matches = filter(None, map(_compile(pattern).fullmatch, self._by_text))
         found = sorted((*entry, match) for match in matches for entry in self._by_text[match.string])
         return [(setting, match) for _, setting, match in found]
 

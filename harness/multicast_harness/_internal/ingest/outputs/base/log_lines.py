@@ -6,6 +6,7 @@ The messages of corosync and of the services around it are classified in ``clust
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 
 from .calendar import ANY_TIMESTAMP
 from .journal_json import as_log_line
@@ -68,6 +69,7 @@ _KERNEL_TIME = re.compile(rf"\s*\[(?: *[\d.]+|\w{{3}} \w{{3}} +\d+ {_TIME} \d{{4
 _SESSION = re.compile(r"pam_unix\(\S+:session\): session (?:opened|closed) for user .*")
 
 
+@lru_cache(maxsize=4096)
 def is_log_line(text: str) -> bool:
     """Return whether a line starts like a line of syslog, the journal, dmesg or a switch log."""
     return _LOG_LINE.search(as_log_line(text)[:200]) is not None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from itertools import pairwise
 from typing import ParamSpec
 
@@ -190,7 +191,12 @@ def build_prefilter(shapes: Iterable[OutputFormat]) -> Callable[[str], bool]:
     )
     at_start = re.compile("|".join(f"(?:{pattern})" for pattern in patterns))
     words = tuple(word for output_format in known for word in output_format.holds)
-    return lambda text: at_start.match(text) is not None or any(word in text for word in words)
+
+    @lru_cache(maxsize=4096)
+    def may_begin(text: str) -> bool:
+        return at_start.match(text) is not None or any(word in text for word in words)
+
+    return may_begin
 
 
 ADDRESS = r"(?=[^\s,]{0,80}[.:])[^\s,]{2,80}"

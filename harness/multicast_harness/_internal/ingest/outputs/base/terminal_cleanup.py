@@ -8,6 +8,7 @@ a journal in JSON are displayed as ordinary log lines.
 from __future__ import annotations
 
 import re
+from functools import lru_cache
 
 from .journal_json import as_log_line
 
@@ -133,6 +134,7 @@ def _split_at_carriage_returns(row: str) -> list[str]:
     return found
 
 
+@lru_cache(maxsize=4096)  # most lines recur for other ports and on other hosts
 def _clean_line(row: str) -> str:
     if _SPECIAL_CHARACTER.search(row):
         row = _HARMLESS.sub("", row)
