@@ -6,6 +6,7 @@ A test is quick unless it has the marker ``slow`` or ``lab``. The marker ``quick
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from pathlib import Path
 
@@ -15,6 +16,8 @@ from xdist.workermanage import WorkerController
 QUICK, SLOW, LAB = "quick", "slow", "lab"
 PARTS = {"all": (QUICK, SLOW, LAB), "quick": (QUICK,), "remaining": (SLOW, LAB)}
 _LAB_FOLDER = Path(__file__).with_name(LAB)
+_MODULE_MARKER = re.compile(rf"^pytestmark = \[?\s*pytest\.mark\.(?:{SLOW}|{LAB})\b", re.MULTILINE)
+_MODULES = "whole modules of such"
 
 
 def kind_of(item: pytest.Item) -> str:
@@ -31,8 +34,20 @@ def may_have_remaining_tests(module: Path) -> bool:
     return f"mark.{SLOW}" in source or f"mark.{LAB}" in source
 
 
+def may_have_quick_tests(module: Path) -> bool:
+    """Return false if a module's first marker is ``slow`` or ``lab``, and no test is marked ``quick``."""
+    source = module.read_text(encoding="utf-8")
+    return f"mark.{QUICK}" in source or _MODULE_MARKER.search(source) is None
+
+
 def _reject_hidden_markers(kinds: dict[pytest.Item, str]) -> None:
-    """Raise an error if the remaining part would overlook a test, because another file marks the test."""
+    """Raise an error if a part would overlook a test, because another file marks the test."""
+    for module in sorted({item.path for item, kind in kinds.items() if kind == QUICK}):
+        if not may_have_quick_tests(module):
+            raise pytest.UsageError(
+                f"--part=quick would not collect the quick tests of {module}; "
+                "apply pytest.mark.quick in that file"
+            )
     for module in sorted({item.path for item, kind in kinds.items() if kind != QUICK}):
         if not may_have_remaining_tests(module):
             raise pytest.UsageError(
@@ -47,12 +62,20 @@ class Selection:
     def __init__(self, part: str) -> None:
         self._kinds = PARTS[part]
         self._omitted: dict[str, int] = {}
+        self._omitted_modules: set[Path] = set()
 
-    def pytest_ignore_collect(self, collection_path: Path) -> bool | None:
-        """Save the time for importing the modules that have only quick tests, unless these tests run."""
-        if QUICK in self._kinds or not collection_path.match("test_*.py"):
+    def pytest_ignore_collect(self, collection_path: Path, config: pytest.Config) -> bool | None:
+        """Save the time for importing the modules that have only tests of the other part."""
+        if not collection_path.match("test_*.py"):
             return None
-        return None if may_have_remaining_tests(collection_path) else True
+        if QUICK in self._kinds and may_have_quick_tests(collection_path):
+            return None
+        if SLOW in self._kinds and may_have_remaining_tests(collection_path):
+            return None
+        # pytest also calls this hook for the neighbours of a module that is selected by name.
+        if any(collection_path.is_relative_to(Path(argument).absolute()) for argument in config.args):
+            self._omitted_modules.add(collection_path)
+        return True
 
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]):
@@ -64,6 +87,8 @@ class Selection:
         items[:] = [item for item in items if kinds[item] in self._kinds]
         config.hook.pytest_deselected(items=omitted)
         self._omitted = dict(Counter(kinds[item] for item in omitted))
+        if self._omitted_modules:
+            self._omitted[_MODULES] = len(self._omitted_modules)
         if hasattr(config, "workeroutput"):
             config.workeroutput["omitted"] = self._omitted
 
@@ -73,7 +98,7 @@ class Selection:
         self._omitted = getattr(node, "workeroutput", {}).get("omitted", self._omitted)
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        """Print the number of omitted tests of each kind, if all modules were collected."""
+        """Print the number of omitted tests of each kind after the quick part."""
         if self._omitted and QUICK in self._kinds:
-            counts = " and ".join(f"{count} {kind} tests" for kind, count in sorted(self._omitted.items()))
+            counts = ", ".join(f"{count} {kind} tests" for kind, count in sorted(self._omitted.items()))
             terminalreporter.line(f"left out: {counts}; `make test-all` runs every test")

@@ -58,6 +58,20 @@ def test_remaining_part_does_not_import_a_module_with_only_quick_tests(run_part,
     assert "1 error" in run_part("quick")[-1]
 
 
+def test_quick_part_does_not_import_a_module_that_is_marked_as_a_whole(run_part, pytester):
+    pytester.makepyfile(test_broken="import pytest\npytestmark = pytest.mark.slow\nraise ImportError")
+    assert "2 passed" in run_part("quick")[-1]
+    assert "1 error" in run_part("remaining")[-1]
+
+
+def test_quick_marker_from_another_file_is_rejected(run_part, pytester, capsys):
+    pytester.makepyfile(marks="import pytest\nshort = pytest.mark.quick")
+    header = "import pytest\nfrom marks import short\npytestmark = pytest.mark.lab\n"
+    pytester.makepyfile(test_hidden=header + "@short\ndef test_hidden(): pass")
+    assert any("no tests ran" in line for line in run_part("remaining"))
+    assert "test_hidden.py" in capsys.readouterr().err
+
+
 def test_marker_from_another_file_is_rejected(run_part, pytester, capsys):
     pytester.makepyfile(marks="import pytest\nlong = pytest.mark.slow")
     pytester.makepyfile(test_hidden="from marks import long\n@long\ndef test_hidden(): pass")
@@ -68,4 +82,4 @@ def test_marker_from_another_file_is_rejected(run_part, pytester, capsys):
 @pytest.mark.slow
 @pytest.mark.parametrize("workers", ["0", "2"])
 def test_summary_counts_each_omitted_test_once(run_part, workers):
-    assert any("1 lab tests and 1 slow tests" in line for line in run_part("quick", "-n", workers))
+    assert any("1 lab tests, 1 slow tests" in line for line in run_part("quick", "-n", workers))
