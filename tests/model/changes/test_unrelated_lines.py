@@ -142,6 +142,7 @@ def verdicts(old, new):
     return check_change(old, new, lab=False).status, prediction.status, doubts
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 30))])
 def test_unrelated_ports_services_and_policies_do_not_change_a_verdict(seed, tmp_path):
     old, new = generate(seed).write(tmp_path)
@@ -209,6 +210,7 @@ LAYOUT_PARAMETERS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("layout", LAYOUT_PARAMETERS)
 @pytest.mark.parametrize(("change", "is_dependent"), [(change_port, True), (change_no_traffic, False)])
 def test_unknown_line_withholds_the_pass_only_on_a_path_with_new_traffic(

@@ -110,6 +110,7 @@ def test_verified_default_cites_a_source_from_the_profiles_own_vendor(name: str,
     assert origin.source.startswith((*publishers, "Measured on Linux"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "setting"), [value for value in DECIDING_VALUES if not _is_verified(*value)]
 )

@@ -181,12 +181,14 @@ def check_new_device(tmp_path, address, first):
     return check_change(old, new, fencing="none", lab=False)
 
 
+@pytest.mark.slow
 def test_new_protocol_does_not_depend_on_port_authentication(tmp_path):
     report = check_new_device(tmp_path, "10.48.10.12", switch(1, port=AUTHENTICATION))
 
     assert cited(report.unverified) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("port", "expected"), [(5403, {("sw1.cfg", "ip")}), (23, set())])
 def test_new_routed_traffic_depends_on_an_access_list_that_denies_it(tmp_path, port, expected):
     gateway = (
@@ -199,6 +201,7 @@ def test_new_routed_traffic_depends_on_an_access_list_that_denies_it(tmp_path, p
     assert cited(report.unverified) == expected
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("vtp", "is_doubtful"), [("", True), ("vlan 40\n", False)])
 def test_new_vlan_must_exist_on_a_switch_that_stores_its_vlans_elsewhere(tmp_path, vtp, is_doubtful):
     def trunks(number):
@@ -248,6 +251,7 @@ def test_unknown_global_line_counts_for_a_new_address_only_if_it_can_name_it(tmp
     assert cited(report.unverified) == ({("sw1.cfg", "frobnicate")} if is_doubtful else set())
 
 
+@pytest.mark.slow
 def test_unknown_global_line_counts_for_a_protocol_that_is_new_to_the_switch(tmp_path):
     report = check_new_device(tmp_path, "10.48.10.12", switch(1, "frobnicate all\n"))
 

@@ -105,6 +105,7 @@ def test_address_of_a_switch_is_a_duplicate():
     assert faults(report) == dict.fromkeys(("link1", "ssh", "api", "subnet:10.10.0.0/24"), "broken")
 
 
+@pytest.mark.slow
 def test_named_flow_is_a_need():
     flow = "tcp:10.60.0.0/24:7789"
     report = check(*BY_NAME["enable-firewall"].correct.edits, flows=[flow])

@@ -282,6 +282,7 @@ def test_missing_querier_fails_maintenance_and_a_wrong_repair(tmp_path):
     assert predict(old, wrong_repair)[0] == "failed"
 
 
+@pytest.mark.slow
 def test_port_with_the_plain_name_of_a_host_outranks_its_console_port(tmp_path):
     ports = ""
     for n in NODES:

@@ -109,6 +109,7 @@ def verdicts(folder, old, new):
     return report.exit_code, rehearsal.exit_code, runbook["is_safe"], len(rehearsal.unapplied) > 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize(
     "layout", [pytest.param(name, marks=() if name in QUICK else pytest.mark.slow) for name in NAMES]

@@ -118,6 +118,7 @@ def test_routeros_snooping_stops_the_ports_without_a_loss_of_carrier(predict):
     assert timeline(runbook, "link_down") == []
 
 
+@pytest.mark.slow
 def test_nxos_lacp_rate_changes_on_one_disabled_member_at_a_time(predict):
     runbook = predict(nexus(), nexus(member=" lacp rate fast\n"), BOND).runbook
 
