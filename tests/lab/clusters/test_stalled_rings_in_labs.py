@@ -4,7 +4,10 @@ import shutil
 
 import pytest
 from multicast_harness import run_scenario
+from multicast_harness._internal import cli
 from multicast_harness._internal.analysis.verdicts.judge import Status
+from multicast_harness._internal.net.protocols.totem.packing import DOWNLIST_BYTES, packet_size
+from multicast_harness._internal.net.wire import pcap
 
 from support.scenarios.stalled_rings import FAULTS, scenario_text
 
@@ -31,3 +34,17 @@ def test_stalled_ring_has_no_quorum_and_names_the_fault(tmp_path, name, transpor
     assert quorum.status is delivery.status is Status.FAILED
     assert blamed in quorum.cause
     assert blamed in delivery.cause
+
+
+@pytest.mark.parametrize("net_mtu", [1500, 8000])
+def test_largest_packet_of_a_new_ring_has_the_traced_size(tmp_path, monkeypatch, net_mtu):
+    monkeypatch.chdir(tmp_path)
+    path = tmp_path / "ring.scenario.yaml"
+    path.write_text(scenario_text({"mtu": 9000, "ring": {"netmtu": net_mtu}}, "udpu", "system"))
+
+    cli.execute(["run", path.name, "--backend", "virtual", "--pcap", "sw1:p1"])
+
+    with next(tmp_path.rglob("sw1-p1.pcap")).open("rb") as file:
+        largest = max(len(record.frame) for record in pcap.read(file))
+    headers = 14 + 20 + 8
+    assert largest == headers + packet_size(DOWNLIST_BYTES, net_mtu)

@@ -23,11 +23,12 @@ message continues from the previous packet.
 """
 _LENGTH = struct.Struct("<H")
 _HEADS = _HEAD.size + _LENGTH.size
-DOWNLIST_BYTES = 1568
+DOWNLIST_BYTES = 1615
 """The size of the list of departed nodes that each member sends in a new ring (exec/cpg.c).
 
 The list has room for 384 nodes. A path that drops full-sized packets therefore stalls every new ring before
-its votes are counted, however small the application's messages are.
+its votes are counted, however small the application's messages are. The size was captured from corosync
+3.1.7, and includes the small messages in the same packet. Each process group of an application adds to it.
 """
 
 
