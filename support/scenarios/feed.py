@@ -9,6 +9,7 @@ import struct
 import time
 
 MCAST_JOIN_GROUP, MCAST_BLOCK_SOURCE, MCAST_JOIN_SOURCE_GROUP = 42, 43, 46
+UDP_SEGMENT = 103
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -23,6 +24,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--block")
     parser.add_argument("--ttl", type=int, default=8)
     parser.add_argument("--sizes", type=int, nargs="+", default=[8])
+    parser.add_argument("--segment", type=int, help="the size of the datagrams for segmentation offload")
     parser.add_argument("--count", type=int)
     parser.add_argument("--period", type=float, default=1)
     parser.add_argument("--delay", type=float, default=0)
@@ -57,6 +59,8 @@ def send(sock: socket.socket, index: int, args: argparse.Namespace) -> None:
     else:
         sock.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_TTL, args.ttl)
         sock.setsockopt(socket.IPPROTO_IP, socket.IP_MULTICAST_IF, struct.pack("8xi", index))
+    if args.segment:
+        sock.setsockopt(socket.IPPROTO_UDP, UDP_SEGMENT, args.segment)
     for size in itertools.islice(itertools.cycle(args.sizes), args.count):
         try:
             sock.sendto(bytes(size), (args.group, args.port))

@@ -1,6 +1,7 @@
 """A lab observes the multicast of programs, and explains their losses."""
 
 import shutil
+import socket
 import sys
 from contextlib import contextmanager
 
@@ -13,6 +14,7 @@ from multicast_harness._internal.engine.runner import plan_file
 from multicast_harness._internal.errors import ArgumentError, LabError
 from multicast_harness._internal.net.wire import pcap
 
+from support.fakes.runnable_images import image_cache_in, program_layer, write_root
 from support.scenarios import feed
 from support.scenarios.booted_sites import NO_COROSYNC, write_site
 
@@ -48,6 +50,10 @@ bind(S, pack_sockaddr_in(5000, INADDR_ANY));
 setsockopt(S, IPPROTO_IP, IP_ADD_MEMBERSHIP, inet_aton("239.1.2.3") . inet_aton("10.0.0.1")) or die;
 1 while recv(S, $data, 100, 0);
 """
+PERL_MEMBER = (  # for an image without Perl's modules
+    f"socket(S, {socket.AF_INET}, {socket.SOCK_DGRAM}, 0);"
+    f"setsockopt(S, 0, {socket.IP_ADD_MEMBERSHIP}, pack('C4x4', 239, 1, 2, 3)) or die; sleep"
+)
 NFT = "nft 'table inet own { chain in { type filter hook input priority 0; udp dport 5000 drop; }; }'"
 
 
@@ -295,6 +301,37 @@ def test_flows_agree_with_the_program_and_a_live_capture(opened, backend):
             assert (flow.port, flow.ttl, flow.size, flow.count) == (5000, 3, 100, 5)
         with (lab.folder / "sw1-p1.pcap").open("rb") as file:
             assert sum(len(record.frame) == 142 for record in pcap.read(file)) == 5
+
+
+@pytest.mark.parametrize("backend", ["netns", "virtual"])
+def test_offloaded_segments_are_counted_and_do_not_bypass_an_mtu(opened, backend):
+    with opened(NARROW, backend) as lab:
+        start(lab, "sub", RECEIVE)
+        lab.wait_until(lambda: lab.tables("sw2").groups, within=20, every=0.05)
+        start(lab, "pub", "send --count 1 --period 0 --sizes 4200 --segment 1400").wait(within=20)
+        (flow,) = lab.nodes["pub"].multicast().sent
+        assert (flow.count, flow.size) == (3, 1400)
+        assert not lab.nodes["sub"].multicast().arrived
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("kernel")
+def test_the_flows_of_a_container_are_observed(tmp_path):
+    shutil.copy(feed.__file__, tmp_path)
+    write_root(tmp_path / "app", program_layer("perl"))
+    network = FLAT.replace("sub: {", "sub: {image: app, ")
+    file = tmp_path / "a.scenario.yaml"
+    file.write_text(f"scenario: A feed\nimages: {{app: {{folder: app}}}}\nnetwork: {{{network}}}\n")
+    with (
+        image_cache_in(tmp_path / "cache"),
+        open_lab(file, backend="virtual", directory=tmp_path, folder=tmp_path / "runs") as lab,
+    ):
+        sub = lab.nodes["sub"]
+        sub.start("perl", "-e", PERL_MEMBER)
+        lab.wait_until(lambda: lab.tables("sw1").groups, within=20)
+        start(lab, "pub", "send --count 3").wait(within=20)
+        assert sub.multicast().joined == {"239.1.2.3": ["eth0"]}
+        assert [flow.count for flow in sub.multicast().arrived] == [3]
 
 
 def test_a_burst_larger_than_the_ring_is_counted_in_one_record(opened):

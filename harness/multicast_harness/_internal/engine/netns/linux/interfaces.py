@@ -13,18 +13,21 @@ import struct
 from multicast_harness._internal.net.sockets.local_addresses import own_addresses
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import PlanHost
-from .netlink import HEADER, NLM_F_DUMP, NLM_F_REQUEST, NetlinkSocket, attributes
+from .netlink import HEADER, NLM_F_ACK, NLM_F_DUMP, NLM_F_REQUEST, NetlinkSocket, attributes
 
 _SIOCSIFFLAGS = 0x8914
 _ADDRESS_BODY = struct.Struct("=BBBBI")
 """struct ifaddrmsg: the family, prefix length, flags, scope and interface index."""
 _LINK_BODY = struct.Struct("=4xiI4x")
 """struct ifinfomsg: the interface index and flags."""
-_RTM_GETLINK, _RTM_GETADDR = 18, 22
+_RTM_GETLINK, _RTM_SETLINK, _RTM_GETADDR = 18, 19, 22
 _IFA_ADDRESS, _IFA_LOCAL = 1, 2
 _IFA_F_DADFAILED, _IFA_F_TENTATIVE = 0x08, 0x40
 _IFF_UP, _IFF_RUNNING, _IFF_LOWER_UP = 0x01, 0x40, 0x10000
-_IFLA_ADDRESS = 1
+_IFLA_ADDRESS, _IFLA_GSO_MAX_SEGS = 1, 40
+_NUMBER_ATTRIBUTE = struct.Struct("=HHI")
+_FIXED_PORT = 0x7F000003
+"""A netlink port ID above all process IDs. A random ID would change the random timers of a seeded lab."""
 _MAC_LENGTH = 6
 LINK_CHANGES = 1
 ADDRESS_CHANGES = (LINK_CHANGES, 5, 9)
@@ -75,6 +78,17 @@ def is_up(interface: str) -> bool:
     """Return whether an interface is administratively up. Raises OSError if it does not exist."""
     with NetlinkSocket() as netlink:
         return bool(_link_flags(netlink, socket.if_nametoindex(interface)) & _IFF_UP)
+
+
+def send_single_segments(interface: str) -> None:
+    """Make the kernel divide offloaded TCP and UDP packets before it passes them to an interface.
+
+    A veth or a bridge forwards an undivided packet regardless of the MTU, and a capture counts it only once.
+    """
+    body = _LINK_BODY.pack(socket.if_nametoindex(interface), 0)
+    body += _NUMBER_ATTRIBUTE.pack(_NUMBER_ATTRIBUTE.size, _IFLA_GSO_MAX_SEGS, 1)
+    with NetlinkSocket(port=_FIXED_PORT) as netlink:
+        netlink.request([_request(_RTM_SETLINK, NLM_F_ACK, body)])
 
 
 def _link_flags(netlink: NetlinkSocket, index: int) -> int:
