@@ -71,3 +71,49 @@ def test_rejecting_route_fails_only_if_it_certainly_cuts_off_a_peer(edit_cluster
     edit = sub("pve1/etc/network/interfaces", r"(gateway .*\n)", rf"\1\tpost-up {hook}\n")
 
     assert check_change(*edit_cluster(new=[edit])).exit_code is expected
+
+
+ROUTE = "ip route add 10.7.0.0/24 via 10.0.0.2"
+SECOND_CARD = "auto eno2\niface eno2 inet static\n  address 10.1.0.11/24\n"
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "ip route add 10.7.0.1/24 via 10.0.0.2",
+        "ip route add 10.7.0.0/0.0.0.255 via 10.0.0.2",
+        "ip route add -net 10.7.0.0/24 via 10.0.0.2",
+        "ip -6 route add 10.7.0.0/24 via 10.0.0.2",
+        "route add 10.7.0.0/24 gw 10.0.0.2",
+        "route replace -net 10.7.0.0/24 gw 10.0.0.2",
+        "route add -net 10.7.0.0/24 gw 10.0.0.2 proto static",
+        *(f"{ROUTE} {words}" for words in ("dev eno2", "scope link", "metric low", "weight 5", "onlink")),
+        f"true || {ROUTE}",
+        f"ethtool -G eno1 rx 8192 && {ROUTE}",
+    ],
+)
+def test_route_that_may_no_longer_be_added_is_unverified(check_hosts, command):
+    report = check_hosts(SECOND_CARD + interfaces(ROUTE), SECOND_CARD + interfaces(command))
+
+    assert report.exit_code is ExitCode.UNVERIFIED
+
+
+def test_route_can_move_only_to_a_stanza_that_starts_after_its_interface(check_hosts):
+    old, other = interfaces(ROUTE) + SECOND_CARD, f"{SECOND_CARD}  post-up {ROUTE}\n"
+
+    assert check_hosts(old, interfaces() + other).exit_code is ExitCode.PASSED
+    assert check_hosts(old, other + interfaces()).exit_code is ExitCode.UNVERIFIED
+
+
+def test_gateway_that_moves_to_an_interface_in_another_subnet_is_unverified(check_hosts):
+    gateway = "  gateway 10.0.0.1\n"
+
+    report = check_hosts(interfaces() + gateway + SECOND_CARD, interfaces() + SECOND_CARD + gateway)
+
+    assert report.exit_code is ExitCode.UNVERIFIED
+
+
+def test_gateway_can_be_reachable_through_an_earlier_route(check_hosts):
+    new = interfaces("ip route add 192.0.2.1 dev eno1", "ip route add 10.7.0.0/24 via 192.0.2.1")
+
+    assert check_hosts(interfaces(), new).exit_code is ExitCode.PASSED

@@ -92,3 +92,34 @@ def test_added_route_of_a_switch_passes_only_as_a_backup(check_switches, distanc
     old = f"{CISCO}ip route 10.8.0.0 255.255.0.0 10.0.0.1 10\n"
 
     assert check_switches(old, f"{old}ip route 10.8.0.0 255.255.0.0 10.0.0.2 {distance}\n").status == status
+
+
+BACKUP = "route 0.0.0.0/0 qualified-next-hop 10.0.0.2"
+
+
+@pytest.mark.parametrize(
+    ("kept", "added", "status"),
+    [
+        ([], [f"{BACKUP} preference 7"], "passed"),
+        ([], [BACKUP, f"{BACKUP} preference 255"], "passed"),
+        ([], [BACKUP], "unverified"),
+        (["route 0.0.0.0/0 preference 20"], [f"{BACKUP} preference 7"], "unverified"),
+        (["defaults preference 20"], [f"{BACKUP} preference 7"], "unverified"),
+        ([f"{BACKUP} preference 7"], ["route 0.0.0.0/0 preference 6"], "passed"),
+        ([f"{BACKUP} preference 7"], ["route 0.0.0.0/0 preference 20"], "unverified"),
+        ([f"{BACKUP} preference 7"], ["defaults preference 20"], "unverified"),
+    ],
+)
+def test_junos_next_hop_inherits_the_preference_of_its_route(check_switches, kept, added, status):
+    def configuration(statements):
+        statements = ["route 0.0.0.0/0 next-hop 10.0.0.1", *statements]
+        return FORMATS["junos"][0] + "".join(f"set routing-options static {each}\n" for each in statements)
+
+    assert check_switches(configuration(kept), configuration(kept + added)).status == status
+
+
+@pytest.mark.parametrize(("vrf", "status"), [("RED", "unverified"), ("BLUE", "passed")])
+def test_discard_route_is_harmless_only_in_a_new_vrf(check_switches, vrf, status):
+    old = f"{CISCO} vrf forwarding RED\nvrf definition RED\n"
+
+    assert check_switches(old, f"{old}ip route vrf {vrf} 10.0.0.0 255.255.255.128 Null0\n").status == status

@@ -5,21 +5,32 @@ from __future__ import annotations
 import re
 
 from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH, FeatureList, ListKind
+from multicast_harness._internal.site.switch_settings.features import (
+    WHOLE_SWITCH,
+    FeatureList,
+    FeatureScopes,
+    ListKind,
+    NamedObject,
+)
 from multicast_harness._internal.site.vlan_ranges import vlans
 from .base.classify import defined_names, is_negated, rule_for
 from .base.line_coverage import Clause, LineCoverage
-from .base.line_rules import Effect
+from .base.line_rules import INDEPENDENT_OBJECTS, Effect
 from .base.line_scope import ports_of
 from .base.setting_effects.links import ROOT_GUARD
 
 _NAT_LIST = re.compile(r"(?:ip nat .*\b(?:access-)?list|nat outbound(?: name)?) (\S+)")
+_OBJECT_REFERENCE = re.compile(r"\b(vrf|route-map|prefix-list|peer-filter|routing-instances) (?=(.{1,400}))")
+_MAX_BLOCK_DEPTH = 16
 _INSPECTIONS = ("snooping vlan", "inspection vlan", "arp-protect vlan")
 
 
 def read_feature_scopes(device: Device, ledger: LineCoverage) -> None:
     """Store the scopes of the features of a switch."""
     scopes = device.scopes
+    for line in ledger.lines:
+        for clause in ledger.clauses(line):
+            _read_objects(scopes, str(clause))
     for clause, subjects in ledger.unstored_statements():
         for ports in _port_sets(device, clause):
             ports.update(ports_of(device, clause, subjects) or [WHOLE_SWITCH])
@@ -33,6 +44,23 @@ def read_feature_scopes(device: Device, ledger: LineCoverage) -> None:
             scopes.denied_names.update(clause.text.lower().split())
         if match := _NAT_LIST.match(clause.text):
             scopes.nat_names.add(match[1].lower())
+        scopes.suspends_both_vpc_legs |= clause.text == "no graceful consistency-check"
+        if device.platform.startswith("junos"):
+            path = str(clause).split(" ")[:_MAX_BLOCK_DEPTH]
+            scopes.blocks.update(" ".join(path[:depth]) for depth in range(1, len(path)))
+
+
+def _read_objects(scopes: FeatureScopes, statement: str) -> None:
+    """Store the objects that a statement configures, and those to which it may refer."""
+    text = statement.lower()
+    for pattern in INDEPENDENT_OBJECTS:
+        if match := pattern.match(text):
+            owner = NamedObject(kind=match[1], name=match[2])
+            scopes.owners.setdefault(statement, set()).add(owner)
+            scopes.objects.add(owner)
+    # Keywords or other names can precede a name, as in "vrf member RED" and "prefix-list A B".
+    for kind, arguments in _OBJECT_REFERENCE.findall(text):
+        scopes.objects.update(NamedObject(kind, name) for name in arguments.split())
 
 
 def _port_sets(device: Device, clause: Clause) -> list[set[str]]:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from contextlib import suppress
+from dataclasses import replace
 from ipaddress import IPv4Address, IPv4Network
 
 from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
@@ -21,10 +23,15 @@ _LABEL = re.compile(r' (?:(?:name|tag|track) (?:"[^"]*"|\S+)|description .*|perm
 _METRIC = re.compile(r" metric (\d{1,10})(?!\S)")
 _DISTANCE = re.compile(r"(?: distance| preference|(?<=\d)) (\d{1,10})(?!\S)")
 """Matches a distance. Without a keyword, it follows a next hop or the number of an interface."""
-_DEFAULT_DISTANCES = {"comware": 60, "comware-5": 60, "huawei": 60, "junos": 5, "junos-els": 5}
+_DEFAULT_DISTANCES = {"comware": 60, "comware-5": 60, "huawei": 60}
 _UNUSABLE_DISTANCE = 255
 _DISCARD = re.compile(r"[ =](?:null ?0?|nullroute|blackhole|discard|reject)(?![^ =])", re.IGNORECASE)
 _JUNOS_TARGETS = ("next-hop", "qualified-next-hop", "next-table", "discard", "reject", "receive")
+_JUNOS_RANK = re.compile(r"(preference|metric) (\d{1,10})(?!\S)")
+_JUNOS_LEVELS = re.compile(
+    r"(?P<table>.*?\bstatic) (?:defaults|route (?P<prefix>\S+)(?: qualified-next-hop (?P<hop>\S+))?)"
+)
+_JUNOS_PREFERENCE = 5
 _TUNNEL_SOURCE = re.compile(r"(?:interface (?:nve|vxlan).* |\bvtep-)source-interface (\S+(?: \d+)?)", re.I)
 _TUNNEL_PEERS = re.compile(r"vtep|peer-ip|neighbor|rp[ -]address|vxlan")
 _PROTOCOL = re.compile(r"\b(?:bgp|ospf|isis|rip|eigrp)\b")
@@ -54,6 +61,26 @@ def read_routing(device: Device, ledger: LineCoverage) -> None:
         if _TUNNEL_PEERS.search(statement):
             routing.tunnel_peers |= _addresses(clause.text)
         routing.filters_bridged_traffic |= clause.text == "use-ip-firewall=yes"
+    if device.platform.startswith("junos"):
+        _rank_junos_routes(routing.routes, ledger)
+
+
+def _rank_junos_routes(routes: dict[str, SwitchRoute], ledger: LineCoverage) -> None:
+    """Apply the preferences and the metrics, which Junos sets in separate statements.
+
+    The values of a qualified next hop override those of its route, which override the defaults of the table.
+    """
+    levels: dict[str, tuple[str | None, ...]] = {}
+    values: defaultdict[tuple[str | None, ...], dict[str, str]] = defaultdict(dict)
+    for clause, _ in ledger.unstored_statements():
+        if match := _JUNOS_LEVELS.match(str(clause)):
+            levels[str(clause)] = match.groups()
+            values[match.groups()].update(_JUNOS_RANK.findall(str(clause)))
+    for statement in routes.keys() & levels.keys():
+        table, prefix, hop = levels[statement]
+        effective = values[table, None, None] | values[table, prefix, None] | values[table, prefix, hop]
+        rank = int(effective.get("preference", _JUNOS_PREFERENCE)), int(effective.get("metric", 0))
+        routes[statement] = replace(routes[statement], rank=rank)
 
 
 def _parse_route(clause: Clause, platform: str) -> SwitchRoute | None:
@@ -70,16 +97,13 @@ def _parse_route(clause: Clause, platform: str) -> SwitchRoute | None:
         next_hops = frozenset(map(IPv4Address, re.findall(_ADDRESS, options)))
     except ValueError:
         return None
-    # Junos sets the preference of a qualified next hop in a separate statement.
-    default = (
-        _UNUSABLE_DISTANCE - 1 if "qualified-next-hop" in options else _DEFAULT_DISTANCES.get(platform, 1)
-    )
+    default, is_junos = _DEFAULT_DISTANCES.get(platform, 1), platform.startswith("junos")
     *metrics, distance = [int(number) for number in _DISTANCE.findall(options)] or [default]
     metrics += map(int, _METRIC.findall(options))
-    if distance == _UNUSABLE_DISTANCE:
+    if distance == _UNUSABLE_DISTANCE and not is_junos:
         return None
     target = _METRIC.sub("", _DISTANCE.sub("", options)).replace(" ", "").lower()
-    is_attribute = platform.startswith("junos") and not target.startswith(_JUNOS_TARGETS)
+    is_attribute = is_junos and not target.startswith(_JUNOS_TARGETS)
     return SwitchRoute(
         destination=Destination(match["table"], prefix),
         next_hops=next_hops,

@@ -159,7 +159,9 @@ class NodeFirewall:
     def destination_translation(self, direction: Direction, packet: Packet) -> Decision | None:
         """Return the rule that may give the first packet of a flow another destination or port, or None."""
         hook = "prerouting" if direction is Direction.IN else "output"
-        for rules, result in self._chain_results(direction, packet) if hook in self._nat_hooks else ():
+        if hook not in self._nat_hooks:
+            return None
+        for rules, result in self._chain_results(direction, packet):
             for effect in translations([result], hook):
                 return _explain_translation(rules, effect)
         return None

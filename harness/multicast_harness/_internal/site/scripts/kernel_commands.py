@@ -98,14 +98,24 @@ _IDENTITY = {
     Subject.FILTER: ("dev", "priority"),
 }
 """The options that distinguish two entries if both commands specify them. The default is the interface."""
-_NEUTRAL_OPTIONS = frozenset({"-4", "-6", "-net", "-host"})
+_FAMILY_OPTIONS = frozenset({"-4", "-6"})
 _ROUTE_FLAGS = _ROUTE_TYPES | {"to", "onlink", "nexthop"}
-_ROUTE_KEYWORDS = re.compile(
-    r"via|dev|src|metric|priority|preference|pref|table|vrf|proto(?:col)?|scope|weight|mtu|advmss|window"
-    r"|init[cr]wnd|rto_min|quickack|congctl|realms?"
-)
-_NET_TOOLS_WORDS = {"gw": "via", "gateway": "via", "mss": "advmss", "via": "gw"}
-"""The keywords of ip-route(8) for those of route(8). Each tool rejects the other's word for a gateway."""
+_ROUTE_KEYWORDS = {
+    **dict.fromkeys(("dev", "table", "vrf", "congctl", "realm", "realms", "rto_min"), r"\S+"),
+    **dict.fromkeys(("via", "src"), r"[\da-fA-F.:]+"),
+    **dict.fromkeys(("metric", "priority", "preference", "weight", "mtu", "advmss"), r"\d+"),
+    **dict.fromkeys(("window", "initcwnd", "initrwnd", "quickack"), r"\d+"),
+    **dict.fromkeys(("proto", "protocol"), r"static|boot|kernel|dhcp|ra|\d+"),
+    "pref": "low|medium|high",
+    "scope": "global|link|host",
+}
+"""The keywords of ip-route(8), and the patterns for their values."""
+_NET_TOOLS_WORDS = {
+    **{word: word for word in ("dev", "metric", "window")},
+    **dict.fromkeys(("gw", "gateway"), "via"),
+    "mss": "advmss",
+}
+"""The keywords of ip-route(8) for those of route(8)."""
 _BOOLEANS = {"on": "1", "off": "0"}
 
 
@@ -349,7 +359,9 @@ def _verb(word: str) -> Verb:
 
 def _without_options(command: KernelCommand) -> tuple[KernelCommand, list[str]]:
     """Return a command that lists its options as ignored, and its other words."""
-    ignored = tuple(word for word in command.argv if word.startswith("-") and word not in _NEUTRAL_OPTIONS)
+    program, *words = command.argv
+    known = {*_FAMILY_OPTIONS, "-net", "-host"} if program == "route" else _FAMILY_OPTIONS & set(words[:1])
+    ignored = tuple(word for word in words if word.startswith("-") and word not in known)
     return replace(command, ignored=ignored), [word for word in command.argv if word and word[0] != "-"]
 
 
@@ -425,10 +437,12 @@ def _route_destination(words: Sequence[str]) -> tuple[str, list[str]]:
     destination, unknown = "", []
     remaining = (word for word in words if word not in {"inet", "inet6", "lock"})
     for word in remaining:
-        is_keyword_with_value = _ROUTE_KEYWORDS.fullmatch(word) and next(remaining, "")
-        if not destination and _network(word, ()):
+        if word in _ROUTE_KEYWORDS:
+            if not re.fullmatch(_ROUTE_KEYWORDS[word], next(remaining, "")):
+                unknown.append(word)
+        elif not destination and _network(word, ()):
             destination = word
-        elif not is_keyword_with_value and word not in _ROUTE_FLAGS:
+        elif word not in _ROUTE_FLAGS:
             unknown.append(word)
     return destination, unknown
 
@@ -464,7 +478,7 @@ def _net_tools(command: KernelCommand) -> KernelCommand:
         case ["arp", *words] if "-s" in command.argv or "-d" in command.argv:
             return _entry(command, Subject.NEIGHBOUR, "add" if "-s" in command.argv else "delete", words)
         case ["route", verb, target, *words]:
-            return _entry(command, Subject.ROUTE, verb, _as_iproute(target, words))
+            return _net_tools_route(command, verb, target, words)
         case ["ifconfig", name, "mtu" | "txqueuelen" | "up" | "down" as key, *words]:
             return _link(command, [name, key, *words])
         case ["ifconfig", name, *_]:
@@ -473,9 +487,10 @@ def _net_tools(command: KernelCommand) -> KernelCommand:
             return command
 
 
-def _as_iproute(target: str, words: list[str]) -> list[str]:
-    """Translate the destination and the other arguments of route(8) to those of ip-route(8)."""
+def _net_tools_route(command: KernelCommand, verb: str, target: str, words: list[str]) -> KernelCommand:
+    """Parse a command of route(8) by translating its arguments to those of ip-route(8)."""
     arguments = []
+    ignored = [] if verb in {"add", "del", "delete"} else [verb]
     remaining = iter(words)
     for word in remaining:
         if word == "reject":
@@ -486,7 +501,10 @@ def _as_iproute(target: str, words: list[str]) -> list[str]:
             target += f"/{value}"
         else:
             arguments += [_NET_TOOLS_WORDS.get(word, word), value]
-    return [target, *arguments]
+            if word not in _NET_TOOLS_WORDS:
+                ignored.append(word)
+    command = replace(command, ignored=(*command.ignored, *ignored))
+    return _entry(command, Subject.ROUTE, verb, [target, *arguments])
 
 
 def _loading(command: KernelCommand) -> KernelCommand:

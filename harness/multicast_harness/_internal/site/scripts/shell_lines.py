@@ -31,6 +31,8 @@ _SEPARATOR = r" ?(?:;|&&) ?"
 _GROUP = rf"(?:{_SIMPLE}|\( ?{_SIMPLE}(?:{_SEPARATOR}{_SIMPLE})* ?\))"
 _PLAIN = rf"{_GROUP}(?:{_SEPARATOR}{_GROUP})*(?: ?\|\| ?(?:(?:/bin/)?true|:|exit 0)|;)?"
 _SHELL_CALL = re.compile(r"""(?:/bin/)?(?:ba)?sh -c (?:"([^"]*)"|'([^']*)')""")
+_AFTER_FALLIBLE = re.compile(r"\b(?:ethtool|resolvconf|resolvectl) [^;]*&&")
+"""Matches a command that depends on the card or on a service, and whose failure skips the next command."""
 _INTERFACE_VARIABLE = re.compile(r"('[^']*')|\$IFACE\b|\$\{IFACE\}")
 
 
@@ -39,6 +41,8 @@ def is_plain(code: str) -> bool:
     code = " ".join(code.split())
     if call := _SHELL_CALL.fullmatch(code):
         code = call[1] or call[2] or ""
+    if _AFTER_FALLIBLE.search(code):
+        return False
     return re.fullmatch(_PLAIN, _INTERFACE_VARIABLE.sub(lambda match: match[1] or "name", code)) is not None
 
 

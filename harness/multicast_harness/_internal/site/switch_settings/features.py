@@ -28,6 +28,13 @@ class FeatureList(NamedTuple):
     members: frozenset[object]
 
 
+class NamedObject(NamedTuple):
+    """An object whose settings affect only itself, such as a VRF, a route map or a BGP neighbour."""
+
+    kind: str
+    name: str
+
+
 @dataclass(slots=True, kw_only=True)
 class FeatureScopes:
     """The scopes of the features. The sets of ports may contain ``WHOLE_SWITCH``."""
@@ -47,6 +54,14 @@ class FeatureScopes:
     denied_names: set[str] = field(default_factory=set)
     """The possible names of the lists that a denying clause of a route map matches."""
     nat_names: set[str] = field(default_factory=set)
+    objects: set[NamedObject] = field(default_factory=set)
+    """The objects that the configuration defines or refers to."""
+    owners: dict[str, set[NamedObject]] = field(default_factory=dict)
+    """The objects that each statement configures."""
+    blocks: set[str] = field(default_factory=set)
+    """The levels of the Junos hierarchy that contain an unsimulated statement."""
+    suspends_both_vpc_legs: bool = False
+    """Whether the graceful consistency check is off, so that the primary peer suspends its leg too."""
 
     def inspected_vlans(self, feature: str) -> set[object]:
         """Return the VLANs in which a feature such as DHCP snooping is enabled."""

@@ -136,9 +136,13 @@ class LineDependencies:
             firewall = state.firewall(name)
             if firewall is not None and firewall.may_drop_partly:
                 limiting[name] = firewall
-        for crossing in self._proven.new_crossings(state).cards if limiting else ():
+        if not limiting:
+            return
+        for crossing in self._proven.new_crossings(state).cards:
             name = crossing.hop.card.host
-            for packet in crossing.packets if name in limiting else ():
+            if name not in limiting:
+                continue
+            for packet in crossing.packets:
                 direction = Direction.OUT if state.hosts[name].find(packet.source) else Direction.IN
                 sustained = replace(_after_handshake(packet), interface=crossing.hop.layers[0])
                 for extent, rule in limiting[name].partial_drops(direction, sustained):

@@ -60,18 +60,29 @@ class AddressComparison:
             return False
         if old.gateway != new.gateway:
             return self.site.is_same_router(str(old.gateway), str(new.gateway))
-        if old.interface == new.interface or (old.gateway and not old.gateway.is_link_local):
+        if old.interface == new.interface or self._leads_to_gateway(new):
             return True
-        # The interface is the next hop. It may be renamed, or hand its addresses to a bridge or a bond.
+        # The interface may be renamed, or hand its addresses to a bridge or a bond.
         addresses = {address for name, address in self.old_addresses if name == old.interface}
         return any((new.interface, address) in self.new_addresses for address in addresses)
+
+    def _leads_to_gateway(self, route: HostRoute) -> bool:
+        """Return whether the interface of a new route may be in the subnet of its gateway."""
+        if route.gateway is None or route.gateway.is_link_local:
+            return False
+        addresses = [
+            parse_interface_address(text) for name, text in self.new_addresses if name == route.interface
+        ]
+        return not route.interface or any(own is None or route.gateway in own.network for own in addresses)
 
     def _new_preference(self, before: Sequence[HostRoute], after: Sequence[HostRoute]) -> HostRoute | None:
         """Return a route that begins to have the lowest metric for a known destination, or None."""
         preferred = _preferred(before)
         for key, routes in _preferred(after).items():
+            if key not in preferred:
+                continue
             # Among routes with the same metric, the order decides.
-            for old, new in zip_longest(preferred[key], routes) if key in preferred else ():
+            for old, new in zip_longest(preferred[key], routes):
                 if new is not None and (old is None or not self._is_kept(old, new)):
                     return new
         return None
@@ -83,9 +94,8 @@ class AddressComparison:
             return ""  # A DHCP server may supply the default route, and a subnet that contains the gateway.
         if _has_default(removed) and not _has_default(_routes(self.new)):
             return f"{self.site.host} loses its default route"
-        if any(map(self._is_in_subnet, _ipv4_gateways(removed))) and not allows_remote_gateway(
-            self.new.ledger
-        ):
+        had_local_gateway = any(map(self._is_in_subnet, _ipv4_gateways(removed)))
+        if had_local_gateway and not allows_remote_gateway(self.new.ledger):
             for gateway in _ipv4_gateways(added):
                 if not self._is_in_subnet(gateway):
                     return f"the gateway {gateway} of {self.site.host} is not in any of its subnets"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping
 
 from multicast_harness._internal.ingest.draft.hosts.path import HostPath
@@ -13,8 +12,6 @@ from multicast_harness._internal.ingest.site_network.inactive_interfaces import 
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.vlan_ranges import vlans
 from ..site import Deployment
-
-_STARTS = re.compile(r"(?:auto|allow-\w+) +(?P<names>.+)")
 
 
 def departed_nodes(today: Deployment, planned: Deployment, network: Draft) -> dict[str, str]:
@@ -117,14 +114,8 @@ def _stopped(path: HostPath) -> set[str]:
 
 
 def _is_started(node_uplink: Uplink) -> bool:
-    """Return whether a host's ``interfaces`` file automatically brings up the interface with the node's
-    address.
-    """
-    for line in node_uplink.host.ledger.lines:
-        match = _STARTS.match(line.text.strip())
-        if match and node_uplink.interface in match["names"].split():
-            return True
-    return False
+    """Return whether an ``auto`` or ``allow-`` line lists the interface with the node's address."""
+    return node_uplink.interface in node_uplink.host.device.start_classes
 
 
 def _bridges_vlan(node_uplink: Uplink, vlan: int) -> bool:

@@ -30,14 +30,16 @@ class RouteChanges:
         return self._switch.version(change).routing.routes.get(str(change.setting.clause))
 
     def risk(self, change: SettingChange) -> Finding | None:  # noqa: PLR0911  one return per risk
-        """Report an added route that may divert or discard traffic. Return None for any other change."""
+        """Report a changed route that may divert or discard traffic. Return None for any other change."""
         route = self.route_of(change)
-        if change.kind != "added" or route is None or route.destination not in self.new.next_hops:
+        if route is None or route.destination not in self.new.next_hops:
             return None
         destination, prefix = route.destination, route.destination.prefix
         before, after = self.old.preferred(destination), self.new.preferred(destination)
         if destination.is_default and before and before < after:
             return change.unverified("a second default route takes a share of the routed traffic")
+        if change.kind != "added":
+            return None
         if route.discards and self._discards_traffic(destination):
             return change.unverified(f"the traffic to {prefix} is discarded on {self._switch.name}")
         if self._diverts_traffic(destination):

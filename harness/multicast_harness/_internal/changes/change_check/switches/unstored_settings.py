@@ -12,12 +12,12 @@ from multicast_harness._internal.ingest.configs.base.classify import (
     breaks_any,
     defined_names,
     is_negated,
+    referring_lines,
     rule_for,
     virtual_address,
 )
 from multicast_harness._internal.ingest.configs.base.line_coverage import Clause
 from multicast_harness._internal.ingest.configs.base.line_rules import (
-    INDEPENDENT_OBJECTS,
     Effect,
     Impact,
     Rule,
@@ -55,7 +55,6 @@ _FOR_HOST_PORTS = frozenset({Effect.MARKS_EDGE, Effect.BLOCKS_BPDUS, Effect.STOP
 _ALLOWS_LOOP = frozenset({Effect.FILTERS_BPDUS, Effect.RUNS_SPANNING_TREE})
 _SAFE_ROUTING = frozenset({Effect.TUNES, Effect.ENABLES, Effect.RESTRICTS})
 """The effects of routing statements that can be accepted even if the traffic of a VLAN is routed."""
-_MAX_BLOCK_TOKENS = 16
 _NO_PATH_REMOVED = "this change is not simulated, because it cannot remove a path"
 _NO_BPDUS = "the hosts on access ports are assumed to send no BPDUs"
 
@@ -122,19 +121,7 @@ class UnstoredSettings:
 
     def _becomes_block(self, change: SettingChange) -> bool:
         """Return whether a removed Junos statement, such as ``rstp;``, remains as the header of a block."""
-        if change.kind != "removed" or not self._switch.old.platform.startswith("junos"):
-            return False
-        return str(change.setting.clause) in self._new_blocks
-
-    @cached_property
-    def _new_blocks(self) -> set[str]:
-        """The paths of the blocks that contain the unstored Junos statements of NEW."""
-        paths = set()
-        for clause, _ in self._switch.pair.new.ledger.unstored_statements():
-            tokens = str(clause).split(" ")[:_MAX_BLOCK_TOKENS]
-            for length in range(1, len(tokens)):
-                paths.add(" ".join(tokens[:length]))
-        return paths
+        return change.kind == "removed" and str(change.setting.clause) in self._switch.new.scopes.blocks
 
     def _moves_with_address(self, change: SettingChange) -> bool:
         """Return whether a removed statement of an interface follows all its addresses to another VLAN."""
@@ -206,8 +193,11 @@ class UnstoredSettings:
             if other.kind == "added" and other.setting.code is NoteCode.MARKING_POLICY:
                 marked_ports.update(other.setting.subjects)
         names = defined_names(setting.clause)
-        is_new = bool(names) and not any(f" {name} " in self._old_text for name in names)
-        return is_new and marked_ports.issuperset(setting.subjects)
+        if not names or not marked_ports.issuperset(setting.subjects):
+            return False
+        old = self._switch.pair.old
+        is_referenced = any(referring_lines(old.ledger, name) for name in names)
+        return not is_referenced and old.device.scopes.defined_names.isdisjoint(names)
 
     def _keeps_all_lags(self, change: SettingChange) -> bool:
         """Return whether a ``device-count`` of Junos is replaced by a higher or a sufficient value."""
@@ -294,17 +284,8 @@ class UnstoredSettings:
 
     def _configures_new_object(self, change: SettingChange) -> bool:
         """Return whether a statement belongs to an object that the old configuration does not mention."""
-        if change.kind != "added":
-            return False
-        statement = str(change.setting.clause).lower()
-        for pattern in INDEPENDENT_OBJECTS:
-            match = pattern.match(statement)
-            if match is None:
-                continue
-            object_name = match[1]
-            if f" {object_name} " not in self._old_text:
-                return True
-        return False
+        owners = self._switch.new.scopes.owners.get(str(change.setting.clause), set())
+        return change.kind == "added" and not owners <= self._switch.old.scopes.objects
 
     def _takes_address(self, change: SettingChange) -> bool:
         """Return whether a virtual gateway gets the address of a host, a next hop or a server."""
@@ -439,15 +420,6 @@ class UnstoredSettings:
     @cached_property
     def _scripts(self) -> tuple[RouterOsScripts, RouterOsScripts]:
         return RouterOsScripts(self._switch.pair.old), RouterOsScripts(self._switch.pair.new)
-
-    @cached_property
-    def _old_text(self) -> str:
-        """All statements of the old configuration in lower case, each surrounded by spaces."""
-        ledger = self._switch.pair.old.ledger
-        texts: list[str] = []
-        for line in ledger.lines:
-            texts += [f" {clause} " for clause in ledger.clauses(line)]
-        return "\n".join(texts).lower()
 
     @cached_property
     def _new_statements(self) -> set[tuple[Rule | None, str]]:

@@ -66,14 +66,6 @@ def _parameters(key: ByIdentity[Configuration]) -> dict[str, Parameters]:
     return parameters
 
 
-def suspends_both_legs(configuration: Configuration) -> bool:
-    """Return whether a switch turns the graceful consistency check off, so that the primary suspends too."""
-    return any(
-        clause.text == "no graceful consistency-check"
-        for clause, _ in configuration.ledger.unstored_statements()
-    )
-
-
 def differing(own: Parameters, other: Parameters) -> set[str]:
     """Return the titles of the parameters that both sides have, and whose values differ."""
     return {title for title in own.keys() & other.keys() if own[title] != other[title]}
@@ -111,7 +103,7 @@ def _peer_parameters(
 def _describe_mismatch(switch: SwitchChange, name: str, title: str, *, has_peer: bool) -> Unverified:
     is_leg = name != WHOLE_SWITCH and not switch.new_ports[name].is_peer_link
     setting = title if name == WHOLE_SWITCH else f"{title} of {name}"
-    is_graceful = not suspends_both_legs(switch.pair.new)
+    is_graceful = not switch.new.scopes.suspends_both_vpc_legs
     suspended = "the vPC" if is_leg else "all vPCs"
     effect = f"the secondary suspends {suspended}" if is_graceful else f"both peers suspend {suspended}"
     reason = f"{setting} changes on only one vPC peer, so {effect}"

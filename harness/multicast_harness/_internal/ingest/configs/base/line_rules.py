@@ -118,20 +118,22 @@ Such an object has no effect until another statement refers to it.
 INDEPENDENT_OBJECTS = tuple(
     re.compile(rf"{pattern}(?!\S)", re.IGNORECASE)
     for pattern in (
-        r"(router (?:bgp|(?:ospf\S*|isis) \S+)|protocols (?:bgp|ospf3?|isis))",
-        r"(routing-instances \S+)(?! (?:interface|vlans|bridge-domains) )",  # these can move existing hosts
-        r"(?:router bgp|(?:routing-instances \S+ )?protocols bgp) (?:\S+ )*?(neighbor (?:interface )?\S+)",
-        r"(?:routing-instances \S+ )?protocols bgp (group \S+)",
-        r"(?:router bgp \S+ |ip(?:v6)? route )?(vrf (?:(?:definition|context|instance) )?\S+)",
-        r"(?:no )?(ip routing vrf \S+)",
-        r"(interface (?:nve|vxlan) ?\d+|mlag configuration|vpc domain)",
-        r"(?:ip(?:v6)? |policy-options )?((?:route-map|prefix-list|peer-filter|policy-statement) \S+)",
-        r"(route-map \S+ permit (?:seq )?\d+)(?:$| match)",
-        r"/routing bgp (?:connection|peer) .* (name=\S+)",
-        r"/(?:caps-man|interface wi(?:fi|fiwave2|reless))(?!.*default-name=).* (name=\S+)",
+        r"(router bgp|mlag configuration|vpc domain)()",
+        r"(router (?:ospf\S*|isis)) (\S+)",
+        r"(protocols) (bgp|ospf3?|isis)",
+        r"(routing-instances) (\S+)(?! (?:interface|vlans|bridge-domains) )",  # these can move existing hosts
+        r"(?:router bgp|(?:routing-instances \S+ )?protocols bgp) (?:\S+ )*?(neighbor) (?:interface )?(\S+)",
+        r"(?:routing-instances \S+ )?protocols bgp (group) (\S+)",
+        r"(?:router bgp \S+ |ip(?:v6)? route )?(vrf) (?:(?:definition|context|instance) )?(\S+)",
+        r"(?:no )?(ip routing vrf) (\S+)",
+        r"interface (nve|vxlan) ?(\d+)",
+        r"(?:ip(?:v6)? |policy-options )?(route-map|prefix-list|peer-filter|policy-statement) (\S+)",
+        r"(route-map \S+) permit (?:seq )?(\d+)(?:$| match)",
+        r"(/routing bgp) (?:connection|peer) .* name=(\S+)",
+        r"(/caps-man|/interface wi(?:fi|fiwave2|reless))(?!.*default-name=).* name=(\S+)",
     )
 )
-"""Patterns for the statements of objects such as a BGP neighbour or a VRF. Group 1 names the object.
+"""Patterns for the statements of objects such as a BGP neighbour or a VRF, with groups for kind and name.
 
 The settings of such an object affect only the object itself, so they cannot remove a path if it is new.
 """

@@ -30,7 +30,7 @@ from .hook_order import HookOrder, Obstacle
 from .links import PEER_PORT, Host, Kind, Link
 from .ovs_settings import parse_vsctl_command
 from .shared_rules import bridge_option, mac_address, route
-from .static_routes import add_command_route
+from .static_routes import add_command_route, why_route_is_rejected
 
 _HARMLESS = re.compile(
     r"(?:true|:|exit 0|sleep [\d.]+s?|(?:logger|echo|printf)(?: [^>`$]*)?|modprobe (?:8021q|bonding|bridge)"
@@ -59,12 +59,14 @@ def parse_command_line(
     commands = shell_lines.split_commands(text.replace('"', " ").replace("'", " "))
     relevant = [words for words in commands if not _is_harmless(words)]
     order = order or HookOrder(host=host)
+    known_routes = len(host.device.routes)
     fates = [_command(host, words, interface, phase, order) for words in relevant]
-    if len(commands) == 1:
+    if len(commands) == 1 and not parse_kernel_command(commands[0]).ignored:
         host.plain_hooks[host.decision.line.number] = interface
     if len(relevant) > 1:
         host.device.ineffective_hooks.pop(host.decision.line.number, None)
-    if LineStatus.USED in fates and not shell_lines.is_plain(code):
+    has_effect = LineStatus.USED in fates or len(host.device.routes) > known_routes
+    if has_effect and not shell_lines.is_plain(code):
         return _unknown(host)
     return worst_status(fates)
 
@@ -85,7 +87,7 @@ def _command(host: Host, words: Sequence[str], stanza: str, phase: str, order: H
     obstacle = None
     if command.subject is Subject.LINK and command.action == "add":
         order.creators[command.interface] = stanza
-    elif reason := why_write_fails(command):
+    elif reason := why_write_fails(command) or why_route_is_rejected(command):
         obstacle = Obstacle(reason, is_certain=True)
     elif command.action and command.subject is not Subject.NONE:
         obstacle = order.find_obstacle(command, stanza, phase)

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
+from ipaddress import ip_address
+from itertools import pairwise
 from typing import NamedTuple
 
 from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
 from .links import Host, Kind
 
 
@@ -45,11 +48,11 @@ class HookOrder:
     def find_obstacle(self, command: KernelCommand, stanza: str, phase: str) -> Obstacle | None:
         """Return the obstacle to a command in a hook, or None if its interface is ready."""
         if command.subject is Subject.ROUTE:
-            is_early = phase == "pre-up" and command.kind == "unicast"
-            return Obstacle(f"{stanza} is not up yet when this hook runs") if is_early else None
+            is_added = command.kind == "unicast" and command.verb is Verb.ADD
+            return self._route_obstacle(command, stanza, phase) if is_added else None
         name = command.settings.get("master") or command.interface
-        links, classes = self.host.links, self.host.device.start_classes
-        if classes and name != stanza and stanza not in with_lower_links(self.host, classes):
+        links = self.host.links
+        if name != stanza and not self._is_started(stanza):
             return Obstacle(f"{stanza} is not started at boot", is_certain=True)
         if command.kind == "bridge_slave" or (command.subject is Subject.VLAN and not command.kind):
             masters = [link.name for link in links.values() if name in link.members]
@@ -61,6 +64,32 @@ class HookOrder:
             if link.kind is not Kind.BRIDGE or link.software:
                 return Obstacle(f"{name} is not a Linux bridge", is_certain=command.kind == "bridge")
         return None if link is None or link.kind is Kind.PLAIN else self._absence(name, stanza, phase)
+
+    def _is_started(self, stanza: str) -> bool:
+        classes = self.host.device.start_classes
+        return not classes or stanza in with_lower_links(self.host, classes)
+
+    def _route_obstacle(self, command: KernelCommand, stanza: str, phase: str) -> Obstacle | None:
+        """Return an obstacle unless the interfaces of a route are up when a hook runs."""
+        if phase == "pre-up":
+            return Obstacle(f"{stanza} is not up yet when this hook runs")
+        if command.gateways and command.options.get("scope", "global") != "global":
+            return Obstacle("the kernel may reject a gateway in this scope")
+        names = [value for key, value in pairwise(command.arguments) if key == "dev"]
+        for name in names or map(self._interface_towards, command.gateways):
+            if name and not self._is_up(name, stanza):
+                return Obstacle(f"{name} may not be up when this hook runs")
+        return None
+
+    def _interface_towards(self, gateway: str) -> str:
+        with suppress(ValueError):
+            return self.host.interface_towards(ip_address(gateway))
+        return ""
+
+    def _is_up(self, name: str, stanza: str) -> bool:
+        """Return whether an interface is certainly up once a stanza has started."""
+        owner = self.creators.get(name, name.partition(":")[0])
+        return owner in {stanza, "lo"} or (self._is_started(stanza) and self._precedes(owner, stanza))
 
     def _absence(self, name: str, stanza: str, phase: str) -> Obstacle | None:
         """Return an obstacle unless a virtual interface is certainly created before a hook runs."""

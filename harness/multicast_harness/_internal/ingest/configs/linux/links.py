@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from enum import Enum
 from functools import cached_property, lru_cache
-from ipaddress import IPv4Network, IPv6Network, ip_interface
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network, ip_interface
 
 from multicast_harness._internal.ingest.outputs.base.networks import is_group
 from multicast_harness._internal.ingest.outputs.base.text import Line
@@ -185,6 +185,15 @@ class Host:
             for version in (4, 6)
         }
 
+    def interface_towards(self, address: IPv4Address | IPv6Address) -> str:
+        """Return the interface with the smallest subnet that contains an address, or an empty string."""
+        name, longest = "", -1
+        for link in self.links.values():
+            for subnet in (_subnet(text) for text in link.addresses if "/" in text):
+                if address in subnet and subnet.prefixlen > longest:
+                    name, longest = link.name, subnet.prefixlen
+        return name
+
     def link(self, name: str, kind: Kind | None = None) -> Link:
         """Return the named interface, creating it if necessary. Set its type if ``kind`` is given."""
         found = self.links.setdefault(name, Link(name=name))
@@ -273,12 +282,8 @@ def _add_rejections(host: Host) -> None:
         link = host.links.get(host.plain_hooks.get(route.line, ""))
         is_valid = route.gateway is None and not route.interface
         is_added = is_valid and link is not None and link.options.get("autostart", True)
-        if (
-            is_added
-            and route.kind in REJECTING
-            and route.table == "main"
-            and route.destination not in contested
-        ):
+        rejects = route.kind in REJECTING and route.table == "main"
+        if is_added and rejects and route.destination not in contested:
             rejected[route.line] = str(route.destination), route.destination.prefixlen
     for number, decision in host.decisions.items():
         if decision.is_host_wide and decision.fate is LineStatus.NOT_UNDERSTOOD and number not in rejected:
@@ -286,15 +291,15 @@ def _add_rejections(host: Host) -> None:
     device.rejected.update(rejected)
 
 
+@lru_cache(maxsize=4096)
+def _subnet(address: str) -> IPv4Network | IPv6Network:
+    return ip_interface(address).network
+
+
 def _resolved_routes(host: Host) -> Iterator[HostRoute]:
     """Yield each route with the interface that leads to its gateway, and with the table of its VRF."""
-    subnets: list[tuple[IPv4Network | IPv6Network, str]] = []
-    for link in host.links.values() if host.device.routes else ():
-        subnets += ((ip_interface(text).network, link.name) for text in link.addresses if "/" in text)
-    subnets.sort(key=lambda subnet: -subnet[0].prefixlen)
     for route in host.device.routes:
-        attached = (name for network, name in subnets if route.gateway and route.gateway in network)
-        name = route.interface or next(attached, "")
+        name = route.interface or (host.interface_towards(route.gateway) if route.gateway else "")
         vrf = host.links[name].vrf if name in host.links else ""
         yield replace(route, interface=name, table=vrf or route.table)
 

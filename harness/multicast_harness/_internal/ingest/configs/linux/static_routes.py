@@ -11,7 +11,7 @@ from ipaddress import ip_address, ip_network
 from itertools import pairwise
 
 from multicast_harness._internal.site.hosts import HostRoute
-from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..base.line_coverage import LineCoverage
 from .bridge_settings import parse_unsigned
 from .links import Host, Kind, Link
@@ -83,6 +83,30 @@ def add_command_route(host: Host, command: KernelCommand) -> None:
         is_onlink="onlink" in command.arguments,
         source=values.get("src", ""),
     )
+
+
+def why_route_is_rejected(command: KernelCommand) -> str:
+    """Return the reason why the tool or the kernel rejects the arguments of a route, or an empty string."""
+    network, words = command.network, command.arguments
+    if (
+        command.subject is not Subject.ROUTE
+        or command.verb is not Verb.ADD
+        or command.ignored
+        or network is None
+    ):
+        return ""
+    address, _, mask = command.target.partition("/")
+    is_ipv4_subnet = network.version == 4 and 0 < network.prefixlen < network.max_prefixlen
+    errors = {
+        "its prefix has host bits": is_ipv4_subnet and address != str(network.network_address),
+        "its netmask is inverted": "." in mask and mask != str(network.netmask),
+        "it lacks -net": is_ipv4_subnet and command.argv[0] == "route" and "-net" not in command.argv,
+        "its prefix has another IP version": ("-6" if network.version == 4 else "-4") in command.argv,
+        "it has no next hop": command.kind == "unicast" and not command.gateways and not command.interface,
+        "onlink requires dev": "onlink" in words and not command.interface,
+        "weight requires nexthop": "weight" in words and "nexthop" not in words,
+    }
+    return next((reason for reason, applies in errors.items() if applies), "")
 
 
 def network_manager_metric(link: Link, configured: str) -> str:

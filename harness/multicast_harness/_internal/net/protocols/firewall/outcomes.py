@@ -137,9 +137,8 @@ def packet_drops(alternatives: Sequence[Sequence[ChainResult]]) -> list[RuleEffe
     certain = [[result for result in results if result.passes is False] for results in alternatives]
     extent = Extent.ALL if all(certain) else Extent.UNKNOWN
     for dropping, results in zip(certain, alternatives, strict=True):
-        if drops := [
-            RuleEffect(extent, result, result.drop) for result in dropping or results if result.drop
-        ]:
+        drops = [RuleEffect(extent, result, result.drop) for result in dropping or results if result.drop]
+        if drops:
             return drops
     return []
 

@@ -13,7 +13,6 @@ from multicast_harness._internal.changes.change_check.switches.vpc_consistency i
     Parameters,
     consistency_parameters,
     differing,
-    suspends_both_legs,
 )
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.switching import Outage, PortKey
@@ -96,7 +95,8 @@ def _outages(state: SiteState, name: str, lags: Collection[Port]) -> Iterator[Ou
     bonded_cards = _bonded_cards(state, keys)
     peer_links = {(name, lag.name) for lag in lags if lag.is_peer_link}
     others = {*state.switches, STAND_IN} - {name}
-    cases = [{name, *others}] if suspends_both_legs(state.switches[name].configuration) else [{name}, others]
+    scopes = state.switches[name].configuration.device.scopes
+    cases = [{name, *others}] if scopes.suspends_both_vpc_legs else [{name}, others]
     for suspending in cases:
         cards = {card for card in bonded_cards if state.cables[card].switch in suspending}
         blocked: set[tuple[PortKey, int]] = set()

@@ -30,6 +30,7 @@ ROUTING = (
         rf"{_IN_PROTOCOL}(?:update-source|ttl\S*|inherit|summary-only|neighbor \S+ local-as)",
         rf"{_IN_PROTOCOL}(?:maximum-(?:prefix|routes [1-9]\d?\d?)|(?:neighbor|group) \S+ (?:import|export))",
         r"ip(?:v6)? route (?:\S+ )*track",
+        rf"{JUNOS_VRF}routing-options (?:rib \S+ )?static defaults (?:preference|metric)",
     ),
     CONVERGENCE,
     routing(
