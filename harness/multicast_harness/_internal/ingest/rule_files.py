@@ -2,10 +2,26 @@
 
 from __future__ import annotations
 
-from ..site.firewall import IP_TOOLS
+import re
+from codecs import BOM_UTF8
+from collections.abc import Iterator
+
+from ..net.protocols.firewall.conditions import Field, NameCondition, simple_conditions
+from ..net.protocols.firewall.rules import FirewallRule
+from ..site.firewall import IP_TOOLS, ListedRule, Listing
 from ..site.rule_files import RuleFile
 from .file_parser import InputFile
 from .outputs.base.text import parse_prompt
+
+_INDEX_SELECTORS = {"iif": Field.IN_INTERFACE, "oif": Field.OUT_INTERFACE}
+_RESTORE_ERRORS = {
+    "a line that contains only blanks": r"^[ \t]+$",
+    "an indented header or comment": r"^[ \t]+[*:#]",
+    "blanks around COMMIT": r"^[ \t]+COMMIT|^COMMIT[ \t]",
+    "no newline after COMMIT": r"^COMMIT\Z",  # Only the legacy variant rejects this.
+    "a rule after COMMIT": r"^COMMIT\n(?:#.*\n|\n)*-",
+}
+"""The patterns for the layouts that iptables-restore rejects, but that the parsers tolerate."""
 
 
 def rule_files(file: InputFile) -> list[RuleFile]:
@@ -25,6 +41,47 @@ def loading_tool(file: InputFile) -> str:
     """Return the tool that can load a whole file, or an empty string if there is none."""
     tools = [rules.tool for rules in file.evidence.rules if rules.tool in IP_TOOLS]
     return tools[0] if len(set(tools)) == 1 and _is_loadable(file, tools[0]) else ""
+
+
+def layout_errors(file: InputFile) -> dict[str, int]:
+    """Return the errors in the bytes of a loadable file that its parsed lines hide, each with its line."""
+    tool = loading_tool(file)
+    is_output = file.member.command and not file.member.path
+    if not tool or is_output:
+        return {}
+    errors = {}
+    with file.member.open() as stream:
+        if stream.read(len(BOM_UTF8)) == BOM_UTF8:
+            errors["a byte order mark"] = 1
+    if tool != "nft":
+        text = file.member.text()
+        for error, pattern in _RESTORE_ERRORS.items():
+            if match := re.search(pattern, text, re.MULTILINE):
+                errors[error] = text.count("\n", 0, match.end()) + 1
+    return errors
+
+
+def indexed_interfaces(file: InputFile) -> dict[str, int]:
+    """Return the interfaces in nft's ``iif`` and ``oif`` rules, each with a line."""
+    lines: dict[str, int] = {}
+    for rules in file.evidence.rules:
+        if rules.tool != "nft":
+            continue
+        listed = (
+            ListedRule(text=text, line=line) for text, line in zip(rules.lines, rules.numbers, strict=True)
+        )
+        for table in Listing(tool="nft", rules=tuple(listed)).tables:
+            for rule in table.parsed_rules():
+                for name in _indexed_names(rule):
+                    lines.setdefault(name, table.rules[rule.line - 1].line)
+    return lines
+
+
+def _indexed_names(rule: FirewallRule) -> Iterator[str]:
+    fields = {_INDEX_SELECTORS.get(word) for word in rule.text.split()}
+    for condition in simple_conditions(rule.conditions):
+        if isinstance(condition, NameCondition) and condition.field in fields:
+            yield from condition.names
 
 
 def _is_loadable(file: InputFile, tool: str) -> bool:

@@ -142,6 +142,37 @@ def test_rule_file_is_unverified_if_only_its_new_version_has_crlf(check):
     assert check(crlf, crlf.replace("80,443", "80,443,8080")).status == "passed"
 
 
+@pytest.mark.parametrize(
+    "edit",
+    [
+        ("*filter", "\ufeff*filter"),
+        ("COMMIT", " \nCOMMIT"),
+        ("COMMIT", " # web\nCOMMIT"),
+        ("COMMIT", "COMMIT "),
+        ("COMMIT\n", "COMMIT"),
+        ("COMMIT", "COMMIT\n-A INPUT -p udp -j ACCEPT"),
+    ],
+)
+def test_new_layout_that_iptables_restore_rejects_is_unverified(check, edit):
+    old = "*filter\n:INPUT DROP [0:0]\n-A INPUT -p tcp -j ACCEPT\nCOMMIT\n"
+
+    assert check(old, old.replace(*edit)).status == "unverified"
+
+
+@pytest.mark.parametrize(
+    ("match", "lines"), [("iif br0", [4]), ('iif { lo, "br0" }', [4]), ("iifname br0", []), ("iif eno1", [])]
+)
+def test_index_of_an_interface_that_starts_after_nftables_is_unverified(check_hosts, match, lines):
+    host = {"interfaces": "auto br0\niface br0 inet dhcp\n  bridge-ports eno1\n"}
+    rules = "table inet f {\n chain c {\n  type filter hook input priority 0; policy drop;\n%s\n }\n}\n"
+
+    report = check_hosts(
+        host | {"nftables.conf": rules % ""}, host | {"nftables.conf": rules % f"{match} accept"}
+    )
+
+    assert [doubt.line for doubt in report.unverified] == lines
+
+
 def test_added_rule_file_with_crlf_is_an_assumption(check_hosts):
     host = {"interfaces": "auto eno1\niface eno1 inet dhcp\n"}
     report = check_hosts(host, host | {"rules.v4": OPEN.replace("\n", "\r\n")})

@@ -21,7 +21,12 @@ from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import MARKED_DASH
-from multicast_harness._internal.ingest.rule_files import loading_tool, rule_files
+from multicast_harness._internal.ingest.rule_files import (
+    indexed_interfaces,
+    layout_errors,
+    loading_tool,
+    rule_files,
+)
 from multicast_harness._internal.net.sockets.platform import is_linux
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
 from multicast_harness._internal.site.rule_files import LoadError, Requirement, RuleFile
@@ -57,6 +62,8 @@ def check_loading(result: CheckResult, before: Site, after: Site, load: Loader) 
         if new is None:
             continue
         if old is None or old.digest != new.digest:
+            findings += _layout_findings(old, new)
+            findings += _early_interfaces(old, new, after)
             findings += _file_findings(old, new, after, load)
     return _with_findings(result, findings)
 
@@ -81,8 +88,8 @@ def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckRe
     )
 
 
-def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:
-    """Load each rule set in the file ``new`` that differs from those in ``old``, and yield the findings."""
+def _layout_findings(old: InputFile | None, new: InputFile) -> Iterator[_Finding]:
+    """Yield the new line endings and blanks that the tool rejects. They may exist only in the user's copy."""
     if (tool := loading_tool(new)) and _has_crlf(new):
         if old is None:
             reason = f"the file is assumed to be installed with LF line endings, because {tool} rejects CRLF"
@@ -93,6 +100,29 @@ def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Load
                 reason=f"the file now has CRLF line endings, with which {tool} cannot load it",
                 remedy="save the file with LF line endings",
             )
+    known = layout_errors(old) if old else {}
+    for error, line in layout_errors(new).items():
+        if error not in known:
+            reason = f"the file has {error}, so {tool} may load none of its rules"
+            yield Unverified(
+                file=str(new.path), line=line, reason=reason, remedy="correct the file", needs_input=True
+            )
+
+
+def _early_interfaces(old: InputFile | None, new: InputFile, site: Site) -> Iterator[BootDoubt]:
+    """Yield the new rules that need a virtual interface, although nftables starts before the network."""
+    if not new.member.name.endswith("nftables.conf"):
+        return
+    known = indexed_interfaces(old) if old else {}
+    for name, line in indexed_interfaces(new).items():
+        interfaces = [host.device.network.interfaces.get(name) for host in site.hosts]
+        if name not in {"lo", *known} and any(interface and interface.kind for interface in interfaces):
+            reason = f"{name} may not exist yet at boot, so nft may load no rules; use iifname or oifname"
+            yield BootDoubt(file=str(new.path), line=line, reason=reason, needs_input=True)
+
+
+def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:
+    """Load each rule set in the file ``new`` that differs from those in ``old``, and yield the findings."""
     running = rule_files(old) if old is not None else []
     for planned in rule_files(new):
         if any(file.lines == planned.lines for file in running):

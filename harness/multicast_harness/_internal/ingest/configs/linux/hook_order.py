@@ -82,9 +82,12 @@ class HookOrder:
         return None
 
     def _interface_towards(self, gateway: str) -> str:
+        """Return the interface in the subnet of a gateway, or else the only one that uses DHCP, or ""."""
         with suppress(ValueError):
-            return self.host.interface_towards(ip_address(gateway))
-        return ""
+            if name := self.host.interface_towards(ip_address(gateway)):
+                return name
+        leased = [link.name for link in self.host.links.values() if "dhcp" in link.addresses]
+        return leased[0] if len(leased) == 1 else ""
 
     def _is_up(self, name: str, stanza: str) -> bool:
         """Return whether an interface is certainly up once a stanza has started."""
