@@ -1,7 +1,8 @@
 """A hook counts as tuning only if none of its commands can remove a path."""
 
 import pytest
-from multicast_harness._internal.site.scripts.startup_lines import parse_startup_file
+from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
+from multicast_harness._internal.ingest.configs.read import read_all
 
 
 @pytest.mark.parametrize(
@@ -21,5 +22,6 @@ from multicast_harness._internal.site.scripts.startup_lines import parse_startup
     ],
 )
 def test_hook_only_tunes_if_all_of_its_commands_do(hook, only_tunes):
-    (line,) = parse_startup_file("", f"iface eno1 inet manual\n post-up {hook}\n")
-    assert line.only_tunes is only_tunes
+    (host,) = read_all(f"iface eno1 inet manual\n post-up {hook}\n", "interfaces")
+    status = host.ledger.fate(host.ledger.lines[1])
+    assert status is (LineStatus.WITHOUT_INFLUENCE if only_tunes else LineStatus.NOT_UNDERSTOOD)

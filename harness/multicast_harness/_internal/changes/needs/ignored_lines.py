@@ -180,8 +180,6 @@ def _host_lines(
         commands = hooks[line.number].commands if line.number in hooks else ()
         if keeps_paths(command) or (commands and inert.issuperset(commands)):
             continue
-        if line.number in hooks and hooks[line.number].only_tunes:
-            continue
         rules = [option_effects.rule_for(clause.text) for clause in configuration.ledger.clauses(line)]
         if rules and all(rule is not None and rule.effect is Effect.TUNES for rule in rules):
             continue  # Such a setting cannot remove a path.

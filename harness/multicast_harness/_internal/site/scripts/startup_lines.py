@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from multicast_harness._internal.secrets import HIDDEN
-from .card_tuning import tunes_card
 from .kernel_commands import KernelCommand, Subject, parse_shell_line, sysctl_assignment
 from .shell_lines import CONDITIONAL, QUIET, split_commands, without_comment
 
@@ -26,7 +25,6 @@ class StartupLine:
     ``prefix`` is the text before the commands of a hook, or before the value of an assignment. ``is_certain``
     is false if the commands depend on a condition or a variable, or if a part of the line is hidden.
     ``is_complete`` is false if ``commands`` omits a command that affects no traffic, other than ``true``.
-    ``only_tunes`` is true if every command only tunes a card.
     """
 
     number: int
@@ -36,7 +34,6 @@ class StartupLine:
     is_teardown: bool = False
     is_certain: bool = True
     is_complete: bool = True
-    only_tunes: bool = False
 
     @property
     def only_command(self) -> KernelCommand | None:
@@ -93,7 +90,6 @@ def _hooks(text: str) -> Iterator[StartupLine]:
         if (hidden or "$" in visible) and not has_script:
             commands.append(KernelCommand(argv=("sh",), subject=Subject.UNKNOWN))
         written = [words for words in split_commands(QUIET.sub("", visible)) if not _is_true(words)]
-        is_opaque = any(command.subject is Subject.UNKNOWN for command in commands)
         yield StartupLine(
             number=number,
             last=last,
@@ -102,5 +98,4 @@ def _hooks(text: str) -> Iterator[StartupLine]:
             is_teardown=start["phase"] == "down",
             is_certain=not (hidden or "$" in visible or CONDITIONAL.search(visible)),
             is_complete=len(written) <= len(commands),
-            only_tunes=not is_opaque and all(map(tunes_card, written)),
         )
