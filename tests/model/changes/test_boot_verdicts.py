@@ -11,6 +11,7 @@ from multicast_harness._internal.analysis.observations.boots import BootError
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.changes.change_check.line_diff import BOOT_REMEDY
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.health.measurement import RunHealth
 from multicast_harness._internal.health.symptom import Symptom, View
@@ -29,6 +30,12 @@ from support.scenarios.system_image import SYSTEM_IMAGE
 FIXED = {"etc/rc.local": FIX}
 ROUTE = f"{scripts.ROUTE}default via 10.0.0.254"
 BOOT = {"boot": True, "allow_programs": True}
+OPEN = CLOSED.replace("COMMIT", "-A INPUT -p udp -j ACCEPT\n-A INPUT -p igmp -j ACCEPT\nCOMMIT")
+ADDRESSES = """\
+2: eth0: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc noqueue state UP group default
+    link/ether 02:00:00:00:00:0{0} brd ff:ff:ff:ff:ff:ff promiscuity 0
+    inet 10.0.0.{0}/24 scope global eth0
+"""
 
 
 @dataclass
@@ -39,6 +46,8 @@ class FakeLab:
     errors: dict = field(default_factory=dict)
     lost: tuple = ()
     gained: tuple = ()
+    rules: str = OPEN
+    route: str = ""
     scenario: BootScenario | None = None
 
 
@@ -60,6 +69,15 @@ def lab(monkeypatch, tmp_path):
                 return lines.union(fake.lost)
             return lines.difference(fake.lost).union(fake.gained)
 
+        def output(self, host, stage, command):
+            rules, route = (CLOSED, "") if stage is BootStage.OLD else (fake.rules, fake.route)
+            outputs = {
+                "ip -d address show": ADDRESSES.format(host[-1]),
+                "ip route show table all": f"10.0.0.0/24 dev eth0 proto kernel scope link\n{route}\n",
+                "iptables-nft-save": rules,
+            }
+            return outputs.get(command, "")
+
         def is_complete(self, _host):
             return True
 
@@ -75,7 +93,7 @@ def lab(monkeypatch, tmp_path):
     monkeypatch.setattr(workflow.BootCheck, "_measure", measure)
     monkeypatch.setattr(workflow, "choose_backend", lambda: "virtual")
     monkeypatch.setattr(workflow, "prepare", lambda *_: SimpleNamespace(root=tmp_path))
-    monkeypatch.setattr(gaps, "is_file", lambda _, path: path.name != "pve-firewall")
+    monkeypatch.setattr(gaps, "is_file", lambda _, path: path.name not in {"pve-firewall", "smcroute"})
     return fake
 
 
@@ -133,6 +151,8 @@ def test_fault_after_the_reboot_fails(tmp_path, lab, function, measured):
         ({RULES: CLOSED.replace("-p tcp ", "")}, {"broken": (BootStage.RELOADED,)}, "unknown-effect"),
         ({"etc/pve/firewall/cluster.fw": "[OPTIONS]\nenable: 1\npolicy_in: ACCEPT\n"}, {}, "image"),
         ({"etc/ferm/ferm.conf": "chain INPUT policy DROP;\n", "etc/rc.local": None}, {}, "image"),
+        ({"etc/rc.local": FIX + "smcroute -d 2>/dev/null || true\n"}, {}, "image"),
+        ({"etc/rc.local": FIX + "[ -x /usr/sbin/smcroute ] || exit 0\n"}, {}, "image"),
         ({"etc/rc.local": FIX + "login <hidden>\n"}, {}, "boot-setting"),
         ({"etc/modprobe.d/bond.conf": "options bonding mode=0\n"}, {}, "boot-setting"),
         ({"etc/systemd/system/late.timer": "[Timer]\nOnBootSec=1h\n"}, {}, "boot-setting"),
@@ -144,6 +164,33 @@ def test_limit_of_the_boot_withholds_the_verdict(tmp_path, lab, files, measured,
     report = check_change(*write(tmp_path, files), **BOOT)
     assert report.exit_code is ExitCode.UNVERIFIED, report.verdict
     assert AssumptionCode(code) in {doubt.code for doubt in report.unverified}
+    assert BOOT_REMEDY not in {step.remedy for step in report.next_steps}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("listed", "status"),
+    [
+        ({"rules": OPEN.replace("-i lo -j ACCEPT", "-i lo -j DROP")}, "failed"),
+        ({"rules": OPEN.replace("-p tcp", "-s 10.0.0.0/29 -p tcp")}, "failed"),
+        ({"route": "blackhole 10.0.0.128/25"}, "unverified"),
+        ({"route": "224.0.0.0/4 dev eth0 scope link"}, "passed"),
+        ({"rules": OPEN.replace("-p udp", "-m devgroup --src-group 0x7 -p udp")}, "passed"),
+    ],
+)
+def test_state_that_a_script_leaves_is_evaluated(tmp_path, lab, listed, status):
+    vars(lab).update(listed)
+    report = check_change(*write(tmp_path), **BOOT)
+    assert report.status == status, report.verdict
+
+
+@pytest.mark.slow
+def test_script_that_drops_the_queries_does_not_pass_on_a_flooding_switch(tmp_path, lab):
+    lab.rules = OPEN.replace("-p igmp", "-d 239.0.0.0/8 -p igmp")
+    old = write_cluster(tmp_path / "old", {}, transport="udp")
+    report = check_change(old, write_cluster(tmp_path / "new", FIXED, transport="udp"), **BOOT)
+    assert report.exit_code is ExitCode.UNVERIFIED
+    assert [need.latest.name for need in report.needs if need.is_faulty] == ["memberships"]
 
 
 @pytest.mark.slow

@@ -50,6 +50,16 @@ UNVERIFIED = (
     ),
     Variation("no-break space", DROPPED_QUERIES, interfaces(HOOK.replace(" 0", "\xa00"))),
     Variation("rule in a hook", DROPPED_QUERIES, interfaces(f"post-up iptables {MULTICAST_RULE}")),
+    Variation(
+        "script without an interpreter line",
+        DROPPED_QUERIES.with_files({**interfaces("post-up sh /etc/tune"), "etc/tune": "true\n"}),
+        {"etc/tune": f"{NO_SNOOPING}\n"},
+    ),
+    Variation(
+        "sourced variable",
+        DROPPED_QUERIES.with_files({**script(". /etc/default/tune"), "etc/default/tune": "SNOOP=1\n"}),
+        {"etc/default/tune": "SNOOP=0\n"},
+    ),
     Variation("old script", CLOSED_FIREWALL.with_files(script(DROP)), RULES),
     Variation(
         "old hook", DROPPED_QUERIES.with_files(interfaces(f"up {DROP}")), interfaces(f"up {DROP}", HOOK)

@@ -136,8 +136,10 @@ def _read_disk(site: Site, state: SiteState, name: str, roots: Sequence[str]) ->
     hosts = "".join(f"{address} {host}\n" for host, address in addresses.items())
     disk = {"/etc/hostname": DiskFile(f"{name}\n".encode()), HOSTS_FILE: DiskFile(hosts.encode())}
     # A file outside a copy of the host's tree has the path that the parsers have derived.
-    firewall = state.firewalls.get(name)
-    for loose in (*state.hosts[name].files, *(firewall.originals if firewall else ())):
+    parsed_files = list(state.hosts[name].files)
+    if firewall := state.firewalls.get(name):
+        parsed_files += firewall.originals
+    for loose in parsed_files:
         if not _path_below(roots, loose.name):
             disk[loose.path] = DiskFile(loose.text.encode(), name=loose.name)
     for member in _members(site, state, name):

@@ -20,7 +20,6 @@ from multicast_harness._internal.changes.change_check.line_diff import (
 )
 from multicast_harness._internal.changes.change_check.needs_check import NeedChange
 from multicast_harness._internal.changes.change_check.rejections import Rejection
-from multicast_harness._internal.changes.needs.catalogue import MEMBERSHIPS, QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.ingest.bundles.catalogue import file_kind
 from multicast_harness._internal.ingest.load import Site
@@ -33,6 +32,7 @@ from ..rehearsal.network import uses_multicast
 from ..rehearsal.token_limits import PACED_TOKEN
 from . import scripts
 from .gaps import is_limit_of_lab
+from .listed_state import with_listed_state
 from .measurement import BootMeasurement
 
 _UNEVALUATED = (
@@ -65,8 +65,13 @@ def with_measurements(
     overrules = knows_more and not (
         lacks_software or _may_miss_fault(result.needs.changes, measurement, settled)
     )
+    outdated = set(map(str, result.needs.changes))
+    if knows_more:
+        result = with_listed_state(result, measurement, sites, overrules=overrules)
+        assert result.needs is not None
+        outdated.update(map(str, result.needs.changes))
     changes = [_revise_need(change, measurement, overrules=overrules) for change in result.needs.changes]
-    outdated = {str(old) for old, new in zip(result.needs.changes, changes, strict=True) if old is not new}
+    outdated.difference_update(map(str, changes))
     unverified = [
         doubt for doubt in result.unverified if doubt not in settled and doubt.reason not in outdated
     ]
@@ -167,9 +172,6 @@ def _revise_need(change: NeedChange, measurement: BootMeasurement, *, overrules:
     """Return the measured states of a need, or the predicted ones if the run cannot replace them."""
     name, predicted = change.latest.name, change.after
     before, after = (measurement.needs[stage].get(name) for stage in (BootStage.OLD, BootStage.REBOOTED))
-    ring = measurement.needs[BootStage.REBOOTED][QUORUM]
-    if name == MEMBERSHIPS and ring.health is Health.HEALTHY and overrules:
-        return replace(change, after=replace(ring, name=name, title=change.latest.title))
     if after is None or predicted is None:
         return change
     if after.health is Health.BROKEN:
@@ -271,7 +273,7 @@ def _unexplained(lost: Sequence[str], host: str, measurement: BootMeasurement) -
 def _assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
     yield AssumptionCode.CLUSTER_TRAFFIC_ONLY.assumption(
         file=SOURCE,
-        reason="the boot has tested only the measured needs, and cards below no address were unplugged",
+        reason="the boot has carried only the cluster's traffic, and cards below no address were unplugged",
     )
     yield AssumptionCode.REPLICA_STAND_IN.assumption(
         file=SOURCE,

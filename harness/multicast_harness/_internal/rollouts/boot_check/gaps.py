@@ -20,6 +20,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.scripts import boot_software
+from multicast_harness._internal.site.scripts.boot_files import optional_programs
 from multicast_harness._internal.site.scripts.boot_limits import find_limits
 from multicast_harness._internal.site_options import MULTICAST_WORKS
 from ..procedures.ordering.assessments import assessment_of
@@ -58,15 +59,16 @@ def input_gaps(
     needed: dict[str, str] = {}
     for name, host in disks.items():
         needed |= {software.program: file.name for software, file in host.software()}
+        needed |= _optional_programs(host)
         for path, file in host.new.items():
             yield from _file_gaps(path, file, host.old.get(path))
         firewall = state.firewalls.get(name)
         if firewall and firewall.tables and not any(file.path for file in firewall.originals):
             yield _gap(firewall.files[0][1], f"the input does not show which file loads the rules of {name}")
-    for shared in state.shared_firewall.originals if state.shared_firewall else ():
-        needed |= {
-            each.program: shared.name for each in boot_software.needed_software(shared.path, shared.text)
-        }
+    if state.shared_firewall is not None:
+        for shared in state.shared_firewall.originals:
+            for software in boot_software.needed_software(shared.path, shared.text):
+                needed[software.program] = shared.name
     for program, name in needed.items():
         if not any(is_file(root, PurePosixPath(folder, program)) for folder in DEFAULT_PATH.split(":")):
             reason = f"the hosts' files need {program}, which is not in the image"
@@ -79,6 +81,21 @@ def input_gaps(
         yield Unverified(
             file=snapshot.name, reason=reason, code=AssumptionCode.REPLICA_INCOMPLETE, remedy=remedy
         )
+
+
+def _optional_programs(host: HostDisks) -> dict[str, str]:
+    """Return the new programs whose absence would cause no error, each with the name of its caller."""
+    supplied = {PurePosixPath(path).name for path in host.new}
+    programs = {}
+    for path, file in host.new.items():
+        if path in host.changed:
+            added = optional_programs(path, file.text)
+            if path in host.old:
+                added -= optional_programs(path, host.old[path].text)
+            programs |= {
+                name: file.name for name in sorted(added) if PurePosixPath(name).name not in supplied
+            }
+    return programs
 
 
 def _needs_key(state: SiteState) -> bool:
@@ -98,7 +115,8 @@ def _file_gaps(path: str, file: DiskFile, old: DiskFile | None) -> Iterator[Unve
         yield _gap(file.name, "a secret or a command has been removed from this file")
     if file.is_executable and not file.has_mode:
         yield _gap(file.name, "the input does not show whether this script is executable")
-    lines, old_lines = file.text.split("\n"), old.text.split("\n") if old else []
+    lines = file.text.split("\n")
+    old_lines = old.text.split("\n") if old else []
     for number, reason in find_limits(path, file.text):
         if lines[number - 1] not in old_lines or any(folder in path for folder in _STARTS_PROGRAMS):
             yield _gap(file.name, reason, number)

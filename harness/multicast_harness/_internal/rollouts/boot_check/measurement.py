@@ -91,19 +91,31 @@ class BootMeasurement:
 
     def listing(self, host: str, stage: BootStage) -> set[str]:
         """Return the lines with which a host has listed its state in the stage ``OLD`` or ``REBOOTED``."""
+        return set(self._inspection(host, stage))
+
+    def output(self, host: str, stage: BootStage, command: str) -> str:
+        """Return the part of a host's ``listing`` that one of ``scripts.LISTINGS`` has printed."""
+        lines = (line.partition(":") for line in self._inspection(host, stage))
+        return "".join(f"{text}\n" for prefix, _, text in lines if prefix == command)
+
+    def _inspection(self, host: str, stage: BootStage) -> list[str]:
         for execution in self.history.programs.executions:
             started = execution.started
             is_due = started.at_s >= self.scenario.periods[stage].since_s
             if is_due and (started.program, started.host) == (scripts.INSPECT, host):
-                return {line.text for line in execution.lines}
-        return set()
+                return [line.text for line in execution.lines]
+        return []
 
     def is_complete(self, host: str) -> bool:
-        """Return whether a host has installed the change, and has listed its state after the reboot."""
+        """Return whether a host has installed the change, and has listed its whole state."""
         if not self.listing(host, BootStage.REBOOTED):
             return False
-        exited = self.history.programs.latest(scripts.INSTALL, host).exited
-        return exited is not None and exited.status == 0
+        for execution in self.history.programs.executions:
+            started, exited = execution.started, execution.exited
+            is_required = started.host == host and started.program in {scripts.INSTALL, scripts.INSPECT}
+            if is_required and (exited is None or exited.status != 0):
+                return False
+        return True
 
     def unread(self, host: str) -> list[str]:
         """Return the paths of the files from NEW that no program of a host has read after the reboot."""

@@ -97,7 +97,8 @@ class BootScenario:
             if uses_multicast(state) or is_decisive:  # A script may start a querier that the model lacks.
                 settling_s += max(timers.settling_s(self.old, state), DEFAULT_MEMBERSHIP_S)
             window_s = max(_QUERY_CYCLE_S if is_decisive else _WINDOW_S, assessment_of(state).loss_cycle_s)
-            start_s += _OFF_S if is_decisive else 0
+            if is_decisive:
+                start_s += _OFF_S
             since_s = start_s + math.ceil(settling_s)
             periods[stage] = Period(start_s, since_s, since_s + math.ceil(window_s))
             start_s = periods[stage].check_s + _PAUSE_S
@@ -211,5 +212,6 @@ class BootScenario:
 
 
 def _link_numbers(state: SiteState) -> set[int | None]:
-    has_links = state.config.transport is Transport.KNET
-    return {need.link for need in assessment_of(state).catalogue if has_links}
+    if state.config.transport is not Transport.KNET:
+        return set()
+    return {need.link for need in assessment_of(state).catalogue}

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import shlex
+
+from multicast_harness._internal.ingest.configs.linux.running_state import SHAPERS
+
 FOLDER = "/var/lib/mcast"
 """The folder with the scripts, the ``new`` files, and the lists of the ``removed`` and ``watched`` files."""
 INSTALL, RELOAD, WATCH, INSPECT = "install", "reload", "watch", "inspect"
@@ -10,6 +14,14 @@ IPV6 = "IPv6 "
 """The prefix of the two lines above for the IPv6 rules."""
 RATE_LIMIT, READ, INTERFACE, ROUTE, PENDING = "limit ", "read ", "interface ", "route ", "pending "
 """The prefixes of the other lines that ``INSPECT`` prints."""
+LISTINGS = (
+    *("ip -d address show", "ip route show table all", "ip -6 route show", "ip rule show"),
+    *("bridge -compressvlans vlan show", "nft -s list ruleset"),
+    *("iptables-nft-save", "ip6tables-nft-save", "iptables-legacy-save", "ip6tables-legacy-save"),
+)
+"""The commands whose output ``INSPECT`` prints, with the command and a colon before each line."""
+_WITH_CARRIER = "s/NO-CARRIER/LOWER_UP/; s/state disabled/state forwarding/; s/ linkdown//"
+"""Hides the lab's unplugged cards. The model derives the carrier from the switch ports."""
 
 SCRIPTS = {
     INSTALL: f"""set -e
@@ -49,6 +61,7 @@ exit 0
 }}
 summarise_rules iptables ip6 ''
 summarise_rules ip6tables ip '{IPV6}'
+tc qdisc show | awk '$2 ~ /^({"|".join(sorted(SHAPERS))})$/ {{ print "{RATE_LIMIT}" $2, ++queues[$2] }}'
 grep -hx sleep /proc/[0-9]*/comm 2> /dev/null | awk '{{ print "{PENDING}sleep", NR }}'
 ls /run/systemd/transient 2> /dev/null | awk '/[.]timer$/ {{ print "{PENDING}timer", ++timers }}'
 ip -o link show up | sed -nE 's/^[0-9]+: ([^:@]+).* (master [^ ]+).*/{INTERFACE}\\1 \\2/p'
@@ -56,5 +69,8 @@ ip -br link show up | sed -E 's/^([^@ ]+).*/{INTERFACE}\\1 up/'
 ip -o address show scope global | awk '{{ print "{INTERFACE}" $2, "address", $4 }}'
 {{ ip route; ip -6 route; }} | awk '$2 == "via" {{ print "{ROUTE}" $1, $2, $3 }}'
 xargs -r -d '\\n' stat -c '%X %n' < {FOLDER}/watched 2> /dev/null | sed -n 's/^[1-9][0-9]* /{READ}/p'
+for command in {shlex.join(LISTINGS)}; do
+    $command 2> /dev/null | sed "{_WITH_CARRIER}; s/^/$command:/"
+done
 """,
 }

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from enum import IntEnum, auto
 
 from .kernel_commands import KernelCommand, Subject, parse_shell_line
-from .shell_lines import without_comment
+from .shell_lines import QUIET, without_comment
 
 SCRIPT_PATH = re.compile(r"/(?:etc|usr/local|opt|root|srv|home)(?:/\w[\w.-]*)+")
 STOCK_SCRIPT = re.compile(
@@ -34,6 +34,9 @@ _HIDDEN_FILTER = re.compile(
     r"^[^#\n]*(?:multicast_|mcast_|\w=\S*(?:(?:ip6?|eb)tables|nft)\W*$)", re.MULTILINE
 )
 """Matches a multicast option in any syntax, and a variable that stands for a firewall tool."""
+_PROGRAM_TEST = re.compile(r"(?:\b(?:command -v|which)|(?:\[|\btest)(?: !)? -x) +\"?([\w/.-]+)")
+_PROGRAM_NAME = re.compile(r"(?!(?:cd|command|eval|hash|read|source|type|ulimit|unset|wait)$)[a-z/][\w/.-]*")
+_HOOK_PHASE = re.compile(r"^\s*(?:pre-|post-)?(?:up|down)\s")
 
 
 class Reach(IntEnum):
@@ -62,6 +65,18 @@ def list_commands(path: str, text: str) -> Iterator[KernelCommand]:
         yield from parse_shell_line(without_comment(line))
 
 
+def optional_programs(path: str, text: str) -> set[str]:
+    """Return the programs that a file calls only if they exist, or whose errors it discards."""
+    programs: set[str] = set()
+    for line in map(without_comment, text.replace("\\\n", " ").split("\n")):
+        programs.update(_PROGRAM_TEST.findall(line))
+        if QUIET.search(line) or "=-/" in line:
+            commands = list_commands(path, _HOOK_PHASE.sub("", line))
+            programs.update(each.target for each in commands if each.subject is Subject.UNKNOWN)
+    functions = re.findall(r"(\w+) ?\(\)", text)
+    return set(filter(_PROGRAM_NAME.fullmatch, programs.difference(functions)))
+
+
 def reach_of_file(path: str, text: str) -> Reach:
     """Return the reach of a file. In a unit or a job, the program of a package is taken to be harmless."""
     commands = []
@@ -82,6 +97,13 @@ def may_stop_multicast(command: KernelCommand) -> bool:
     """Return whether a command may change a multicast option, or drop the cluster's groups or their IGMP."""
     is_harmless_rule = command.chain and (command.target == "ACCEPT" or command.options.get("-p") == "tcp")
     return _reach(command) in {Reach.UNKNOWN, Reach.FILTER} and not is_harmless_rule
+
+
+def affects_only_multicast(command: KernelCommand) -> bool:
+    """Return whether a command changes only a multicast route, or the multicast options of an interface."""
+    if command.network is not None:
+        return command.network.is_multicast
+    return bool(command.settings) and all(key.startswith(("mcast_", "multicast")) for key in command.settings)
 
 
 def _reach(command: KernelCommand) -> Reach:

@@ -19,7 +19,7 @@ from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.host_service_files import enables_front_end, etc_path
 from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
 from multicast_harness._internal.ingest.load import Site
@@ -28,6 +28,7 @@ from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import TYP
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.scripts.boot_files import (
     FRONT_END_FILE,
+    SCRIPT_PATH,
     Reach,
     is_executed,
     may_stop_multicast,
@@ -163,12 +164,23 @@ def _is_script(file: InputFile) -> bool:
     return is_executed(etc_path(file.member)) or (is_unparsed and read_text(file.member).startswith("#!"))
 
 
+def _may_be_loaded(file: InputFile, site: Site) -> bool:
+    """Return whether a file in an unknown format has network settings, or a script of its host names it."""
+    path = etc_path(file.member)
+    if reach_of_file(path, read_text(file.member)) >= Reach.NETWORK:
+        return True
+    scripts = [other for other in site.files if other.member.host == file.member.host and _is_script(other)]
+    return any(path in SCRIPT_PATH.findall(read_text(script.member)) for script in scripts)
+
+
 def _is_unevaluated(file: InputFile, site: Site) -> bool:
     """Return whether a host may apply a file at boot in a way that the prediction does not follow."""
     path = etc_path(file.member)
     if file.member.snapshot and not file.problem:
         return False  # The listings of the archive show the effect.
     if _is_script(file) or is_sysctl_file(path) or FRONT_END_FILE.fullmatch(path):
+        return True
+    if file.member.host and file.status is FileStatus.UNRECOGNISED and _may_be_loaded(file, site):
         return True
     if not path or RULE_FILE.search(path) or not (file.evidence.rules or INCLUDED_FILE.fullmatch(path)):
         return False

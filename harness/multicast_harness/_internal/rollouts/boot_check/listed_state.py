@@ -1,0 +1,158 @@
+"""Run the change check on the interfaces, routes and rules that the booted hosts have listed.
+
+This finds the effects of a script that no probe measures, such as a lost bond member or a blocked DNS server.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.change_check.check_result import CheckResult
+from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, EndangeredNeed, Unverified
+from multicast_harness._internal.changes.change_check.needs_check import (
+    CheckScope,
+    NeedChange,
+    NeedOptions,
+    cluster_file_name,
+)
+from multicast_harness._internal.changes.needs.catalogue import MEMBERSHIPS
+from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.engine.batch.coordinator import Batch
+from multicast_harness._internal.ingest.bundles import Inputs, Member, MemberKind, Snapshot
+from multicast_harness._internal.ingest.bundles.content import from_bytes
+from multicast_harness._internal.ingest.draft.evidence import Evidence, HostRules
+from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
+from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.load import Site, site_of
+from multicast_harness._internal.site.firewall import IP_TOOLS, Table
+from multicast_harness._internal.site.scripts.boot_files import affects_only_multicast
+from multicast_harness._internal.site.scripts.kernel_commands import parse_shell_line
+from . import scripts
+from .measurement import BootMeasurement
+
+
+def with_listed_state(
+    result: CheckResult, measurement: BootMeasurement, sites: Sequence[Site], *, overrules: bool
+) -> CheckResult:
+    """Add the findings about the booted hosts. With ``overrules``, they replace those about rule files."""
+    old = _booted_site(sites[0], measurement, BootStage.OLD)
+    new = _booted_site(sites[1], measurement, BootStage.REBOOTED)
+    options = NeedOptions(require_healthy=True, scope=CheckScope.STATES)
+    listed = ChangeCheck(old, new, fencing=old.options.fencing, needs=options).run(Batch(), lambda *_: None)
+    assert result.needs is not None
+    assert listed.needs is not None
+    needs = _combine_needs(
+        result.needs.changes, listed.needs.changes, measurement.summary.measured, overrules=overrules
+    )
+
+    # The second check repeats the question about flooding if it still applies.
+    doubts = [doubt for doubt in result.unverified if not (overrules and _is_about_flooding(doubt))]
+    known = {finding.reason for finding in (*doubts, *result.rejections, *result.losses)}
+    unused = {str(need) for need in listed.needs.changes if need not in needs}
+    given = {member.name for member in (*old.given, *new.given)}
+    cluster_file = cluster_file_name(old, new)
+    for doubt in listed.unverified:
+        is_repeated = doubt.file in given and bool(doubt.line or doubt.reason in known)
+        if not (is_repeated or doubt.reason in unused or _is_measured(doubt, cluster_file)):
+            doubts.append(doubt)
+    return replace(
+        result,
+        needs=replace(result.needs, changes=needs),
+        unverified=tuple(dict.fromkeys(doubts)),
+        rejections=(*result.rejections, *(each for each in listed.rejections if each.reason not in known)),
+        losses=(*result.losses, *(each for each in listed.losses if each.reason not in known)),
+    )
+
+
+def _is_about_flooding(doubt: Unverified) -> bool:
+    return isinstance(doubt, EndangeredNeed) and doubt.code is AssumptionCode.PROFILE_VALUE
+
+
+def _is_measured(doubt: Unverified, cluster_file: str) -> bool:
+    """Return whether a doubt is about a limit of the simulation of corosync, which has run in the lab."""
+    if isinstance(doubt, BootDoubt) or doubt.is_model_limit:
+        return True
+    if doubt.line:
+        return any(map(affects_only_multicast, parse_shell_line(doubt.text)))
+    return doubt == Unverified(file=cluster_file, reason=doubt.reason)  # It has no code and no remedy.
+
+
+def _combine_needs(
+    predicted: Sequence[NeedChange], listed: Sequence[NeedChange], measured: Sequence[str], *, overrules: bool
+) -> tuple[NeedChange, ...]:
+    """Choose between the state of each need that the files predict, and its state in the listings."""
+    needs = {}
+    for need in predicted:
+        depends_on_rules = need.latest.place is not None or need.latest.name == MEMBERSHIPS
+        if need.latest.name in measured or not (overrules and depends_on_rules):
+            needs[need.latest.name] = need
+    for need in listed:
+        name = need.latest.name
+        if name not in needs:
+            is_decisive = True
+        elif name in measured:  # A probe shows everything except for a loss of redundancy.
+            is_decisive = need.latest.health is Health.DEGRADED and (overrules or not needs[name].is_faulty)
+        else:
+            is_decisive = need.is_worse and need.latest.is_worse_than(needs[name].after)
+        if is_decisive:
+            needs[name] = need
+    return tuple(needs.values())
+
+
+def _booted_site(site: Site, measurement: BootMeasurement, stage: BootStage) -> Site:
+    """Return a copy of a site in which the listings replace the network and firewall files of the hosts."""
+    scenario, files = measurement.scenario, site.files
+    for host, disks in scenario.disks.items():
+        names = {file.name for _, file in disks.files()}
+        if configuration := scenario.state(stage).hosts[host].configuration:
+            names.add(configuration.ledger.source)
+        files = [file for file in files if not _is_replaced(file, host, names)]
+        files.append(_listed_file(host, measurement, stage))
+    booted = replace(site)
+    booted.files = files
+    return booted
+
+
+def _is_replaced(file: InputFile, host: str, names: set[str]) -> bool:
+    is_own = file.member.host == host or file.member.name in names
+    has_front_end = any(rules.tool not in IP_TOOLS for rules in file.evidence.rules)
+    return is_own and not (file.cluster or file.is_switch or file.evidence.neighbours or has_front_end)
+
+
+def _listed_file(host: str, measurement: BootMeasurement, stage: BootStage) -> InputFile:
+    """Parse the listings of a host into one file, so that both versions exist even if one has no rules."""
+    snapshot = Snapshot(name=f"{host}@{stage}", format="boot", host=host)
+    members = []
+    for command in scripts.LISTINGS:
+        member = Member(
+            name=f"{snapshot.name}[{command}]",
+            opener=from_bytes(b""),
+            kind=MemberKind.OUTPUT,
+            host=host,
+            command=command,
+            snapshot=snapshot,
+        )
+        members.append(member.with_text(measurement.output(host, stage, command)))
+    listed = site_of(Inputs(members=tuple(members), snapshots=(snapshot,)))
+    running_state = listed.files[0]
+    return replace(
+        running_state,
+        name=host,
+        member=running_state.member.with_text("".join(file.text for file in listed.files)),
+        evidence=Evidence(rules=list(_without_copies(listed.evidence.rules))),
+    )
+
+
+def _without_copies(listings: Sequence[HostRules]) -> Iterator[HostRules]:
+    """Yield the rules of each table, except for nft's view of the tables of iptables."""
+    tables: list[tuple[HostRules, Table]] = []
+    for rules in listings:
+        tables += [(rules, table) for table in listing_of(rules).tables]
+    for rules, table in tables:
+        if not any(table.is_copy_of(other) for _, other in tables):
+            lines = tuple(rule.text for rule in table.rules)
+            yield replace(rules, lines=lines, numbers=tuple(rule.line for rule in table.rules))
