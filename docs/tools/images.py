@@ -114,7 +114,7 @@ def main() -> None:
         screenshot_readme_failure(browser, folder, IMAGES / "failure.png")
         inputs = map(str, sorted((ROOT / "examples" / "support-case").iterdir()))
         mcast(folder, "diagnose", *inputs, "--html", "case.html", expected=ExitCode.FAILED)
-        screenshot_page(browser, folder / "case.html", 1165, IMAGES / "case.png")
+        screenshot_page(browser, folder / "case.html", 1280, IMAGES / "case.png")
         readme_inputs = ("examples/querier/old", "examples/querier/omping.txt")
         mcast(folder, "diagnose", *readme_inputs, "--html", "querier.html", expected=ExitCode.FAILED)
         screenshot_page(browser, folder / "querier.html", 760, IMAGES / "querier.png")

@@ -14,7 +14,7 @@ from multicast_harness._internal.analysis.observations.model import (
     StepExecuted,
     ToolCrashed,
 )
-from multicast_harness._internal.analysis.verdicts.crashes import RING_MERGE
+from multicast_harness._internal.analysis.verdicts.crashes import RING_MERGE, describe_failed_start
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.analysis.verdicts.stalls import may_pass_through_stall
 
@@ -219,3 +219,21 @@ def steps(*delays_s):
 def test_stall_that_can_break_a_ring_or_shorten_a_fault_puts_a_pass_in_doubt(tool, records, is_doubtful):
     plan = planned(f"traffic: {{ring: {{corosync: n, {tool}}}}}", "cluster: ring, at: 98s, ring: split")
     assert may_pass_through_stall(History(lab_run(plan, [stall(0.1), *records]), plan)) is is_doubtful
+
+
+@pytest.mark.parametrize(("period", "quoted"), [((0, 5), []), ((15, 25), ["n3"]), ((25, 99), [])])
+def test_failed_start_is_found_only_in_its_own_period(period, quoted):
+    plan = planned(cluster(), "cluster: ring, at: 98s, ring: whole")
+    failures = [
+        ClusterStartFailed(at_s=at_s, tool=1, host=host, message="error")
+        for at_s, host in ((10, "n1"), (20, "n3"))
+    ]
+    clause = describe_failed_start(History(lab_run(plan, failures), plan), *period)
+    assert [node for node in NODES if node in clause] == quoted
+
+
+def test_ring_of_another_cluster_does_not_prevent_fencing():
+    sections = "traffic: {ring: {corosync: n, fencing: proxmox}, other: {corosync: n, port: 6000}}"
+    other = planned(sections, "cluster: ring, at: 98s, ring: whole").tools[1].number
+    assert status_of("fenced: none", HEALTHY + split(10) + ring(11), sections) is PASSED
+    assert status_of("fenced: none", HEALTHY + split(10) + ring(11, tool=other), sections) is FAILED

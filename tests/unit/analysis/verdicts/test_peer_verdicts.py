@@ -1,5 +1,6 @@
 """Expectations about connections, discovery and probe reports evaluate each pair of the named traffic."""
 
+from dataclasses import replace
 from itertools import permutations
 
 import pytest
@@ -13,6 +14,7 @@ from tests.unit.analysis.verdicts.recorded_runs import (
     INCONCLUSIVE,
     NODES,
     PASSED,
+    planned,
     verdict_of,
 )
 
@@ -107,3 +109,12 @@ def test_report_uses_the_duplicates_in_the_final_statistics():
         at_s=19, tool=1, host="n3", peer="n2", cast="multicast", sent=1, received=1, duplicates=1
     )
     assert verdict_of(OMPING, "reports: probe, duplicates: 0", [*ENDS, reply(1), statistics]).status is FAILED
+
+
+def test_report_evaluates_only_the_named_tool():
+    traffic = "traffic: {other: {omping: n, count: 10, port: 4400}, probe: {omping: n, count: 10}}"
+    first, second = (tool.number for tool in planned(traffic, "reports: probe, exit: 0").tools)
+    records = [replace(end, tool=first, status=0) for end in ENDS]
+    records += [replace(end, tool=second) for end in ENDS]
+    assert verdict_of(traffic, "reports: other, exit: 0", records).status is PASSED
+    assert verdict_of(traffic, "reports: probe, exit: 0", records).status is FAILED

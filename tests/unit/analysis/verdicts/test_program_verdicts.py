@@ -103,3 +103,16 @@ def test_crash_or_forbidden_line_counts_despite_host_load(record, is_misbehaviou
     plan = planned(PROGRAMS, f"{EXITS}}}, {{{NEVER}")
     history = History(lab_run(plan, [*STARTS, DELAY, record]), plan)
     assert bool(describe_misbehaviour(history)) is is_misbehaviour
+
+
+@pytest.mark.parametrize(("code", "status"), [(3, PASSED), (4, FAILED)])
+def test_exit_of_a_later_execution_is_evaluated(code, status):
+    plan = planned(PROGRAMS, "exits: app, on: n2, from: 13s, status: 3")
+    assert overall(judge(plan, lab_run(plan, [*STARTS, *RESTART, exited(15, code, "exited")]))) is status
+
+
+@pytest.mark.parametrize(("code", "problem"), [(1, ""), (-9, "exited")])
+def test_stop_before_a_restart_does_not_excuse_a_later_crash(code, problem):
+    steps = "timeline: [{at: 12s, stop_program: app}, {at: 12s, start_program: app}]"
+    records = [*STARTS, exited(12), started(12.0002), exited(15, code, problem)]
+    assert verdict_of(PROGRAMS + steps, NEVER, records).status is INCONCLUSIVE

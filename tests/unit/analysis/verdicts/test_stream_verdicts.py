@@ -11,6 +11,7 @@ from multicast_harness._internal.analysis.observations.model import (
     Sent,
     StepExecuted,
 )
+from multicast_harness._internal.analysis.verdicts.judge import judge
 
 from tests.unit.analysis.verdicts.recorded_runs import (
     DELAY,
@@ -19,6 +20,8 @@ from tests.unit.analysis.verdicts.recorded_runs import (
     INCONCLUSIVE,
     NODES,
     PASSED,
+    lab_run,
+    planned,
     verdict_of,
 )
 
@@ -146,3 +149,42 @@ def test_load_includes_the_later_datagrams_of_each_sender(bound, ranges):
     flooded = [arrivals(*numbers, hosts=(), flooded=("idle",)) for numbers in ranges]
     records = [*OTHER_PAIRS, STEP, *flooded]
     assert verdict_of(STREAM, f"load: non-members, stream: ring, {bound}", records).status is FAILED
+
+
+def test_absence_of_queries_needs_a_recording_at_each_host():
+    plan = planned(STREAM, "queries: n2, count: 0")
+    unrecorded = replace(plan.expectations[0], hosts=("n2", "n3"))
+    assert judge(plan, lab_run(plan, []))[0].status is PASSED
+    assert judge(plan, lab_run(plan, []), [unrecorded])[0].status is INCONCLUSIVE
+
+
+def test_silence_includes_a_later_receiver_whose_only_sender_is_rejected():
+    expectation = "silence: ring, senders: [n1, n2], at_most: 2s"
+    records = [*FROM_N1, sent("n2", "Operation not permitted")]
+    assert verdict_of(STREAM, expectation, records).status is FAILED
+
+
+def test_own_datagrams_do_not_end_a_silence():
+    records = [sent("n2"), sent("n3"), arrivals(0, 100, "n3")]
+    assert (
+        verdict_of(STREAM, "silence: ring, senders: [n2, n3], to: n3, at_most: 2s", records).status is FAILED
+    )
+
+
+@pytest.mark.parametrize(
+    ("second", "status"), [([arrivals(20, 100)], PASSED), ([arrivals(20, 50), arrivals(60, 100)], FAILED)]
+)
+def test_loss_in_any_period_of_membership_delays_the_recovery(second, status):
+    rejoin = [replace(record, at_s=record.at_s + 70) for record in REJOIN]
+    expectation = "heals: ring, senders: n2, after: 15s, within: 10s"
+    assert verdict_of(STREAM, expectation, [*OTHER_PAIRS, *rejoin, *second]).status is status
+
+
+@pytest.mark.parametrize(("end", "notes"), [(5, 0), (50, 1)])
+def test_flooding_after_a_leave_is_noted_for_any_receiver(end, notes):
+    records = [sent("n2"), REJOIN[0], arrivals(0, end, hosts=(), flooded=("n3",))]
+    sections = STREAM + "\ntimeline: [{at: 10.5s, leave: {node: n3, stream: ring}}]"
+    verdict = verdict_of(
+        sections, "deliver: ring, senders: n2, to: [n1, n3], from: 20s, result: none", records
+    )
+    assert (verdict.status, len(verdict.notes)) == (PASSED, notes)
