@@ -184,6 +184,18 @@ def test_a_wrong_source_is_not_blamed_on_the_router_that_lacks_the_join(opened):
     assert loss.summary == loss.hops[-1].cause
 
 
+@pytest.mark.parametrize("name", ["ttl", "other interface"])
+def test_a_certain_cause_is_stated_once_and_without_a_doubt(opened, name):
+    network, publisher, subscriber, *_ = FAULTS[name]
+    with opened(network) as lab:
+        start(lab, "sub", subscriber)
+        start(lab, "pub", f"send {publisher}")
+        lab.sleep(3)
+    (loss,) = stored_losses(lab)
+    assert loss.summary == loss.stopped_at.cause
+    assert "assumes" not in loss.summary
+
+
 def test_a_paused_receiver_is_named_until_it_resumes(opened):
     with opened(FLAT) as lab:
         receiver = start(lab, "sub", RECEIVE)

@@ -43,7 +43,7 @@ def with_host_findings(case: TracedDatagram, number: int, hops: tuple[Hop, ...])
     revised = list(hops)
     changer = ""  # the first host that may change the TTL
     for index, passage, check in zip(places, path, checks, strict=True):
-        may_change_ttl = check.changes_ttl if check else describe_changers(case, _interface(passage))
+        may_change_ttl = check.changes_ttl if check else _may_change_ttl(case, passage)
         changer = changer or (passage.host if may_change_ttl else "")
         revised[index] = _revise_planned_drop(case, hops[index], passage, check, changer)
         if changer and check is not None and check.fault == "ttl":
@@ -57,6 +57,13 @@ def with_host_findings(case: TracedDatagram, number: int, hops: tuple[Hop, ...])
         else:
             revised[index] = _checked_hop(case, revised[index], passage, check)
     return tuple(revised)
+
+
+def _may_change_ttl(case: TracedDatagram, passage: Passage) -> bool:
+    """Return whether a host without a diagnosis may have a rule that changes the traced TTL."""
+    if case.is_observed and passage.incoming is None:  # the lab saw the TTL after the sender's rules
+        return False
+    return bool(describe_changers(case, _interface(passage)))
 
 
 def _interface(passage: Passage) -> str:

@@ -244,10 +244,12 @@ class ObservedDatagram:
             yield f"the datagram reached {self._log.host}, and its records show no reason for a drop there"
         elif stop is hops[0]:
             yield hops[0].cause
-        elif stop is not None:
+        elif stop is not None and not self._is_traceable():
             yield self._describe_interfaces()
-            if self._is_traceable():
-                yield stop.cause if traced is None or traced.stopped_at is not stop else traced.summary
+        elif stop is not None:
+            if stop.port:  # a hop without a port stands for a missing path, and names the interfaces itself
+                yield self._describe_interfaces()
+            yield stop.cause if traced is None or traced.stopped_at is not stop else traced.summary
         else:
             yield self._describe_interfaces()
             chance = next((hop for hop in hops if hop.passes is None), None)
