@@ -10,6 +10,7 @@ from support.changes.booted_changes import FIX, write_cluster
 from support.scenarios.booted_sites import write_site
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.xdist_group("booted")]
+QUORUM_DEVICE = "device {\nmodel: net\nvotes: 1\nnet {\nhost: 10.0.0.9\n}\n}\n"
 
 
 def test_fix_in_rc_local_needs_a_reboot_and_is_undone_by_a_reload(tmp_path):
@@ -20,12 +21,14 @@ def test_fix_in_rc_local_needs_a_reboot_and_is_undone_by_a_reload(tmp_path):
     removed = {"etc/network/if-up.d/block": "#!/bin/sh\niptables -t raw -A PREROUTING -p tcp -j DROP\n"}
     old = write_cluster(tmp_path / "old", removed)
     new = write_cluster(tmp_path / "new", {"etc/rc.local": FIX, "usr/local/sbin/unused": FIX})
+    for file in tmp_path.glob("*/*/etc/corosync/corosync.conf"):
+        file.write_text(file.read_text().replace("quorum {\n", f"quorum {{\n{QUORUM_DEVICE}"))
 
     result = rehearse(old, new, boot=True, allow_programs=True)
 
     assert result.exit_code is ExitCode.PASSED, result.verdict
     boot = result.as_data()["end_state"]["boot"]
-    assert {"quorum", "ssh"} <= boot["faults"]["old"].keys()
+    assert {"quorum", "qdevice", "ssh"} <= boot["faults"]["old"].keys()
     assert boot["faults"]["rebooted"] == {}
     assert boot["needs_reboot"]
     assert boot["is_undone_by_reload"]

@@ -108,7 +108,7 @@ def read_disks(sites: Sequence[Site], states: Sequence[SiteState]) -> dict[str, 
 
 def _members(site: Site, state: SiteState, name: str) -> list[Member]:
     """Return the files of a host. They include the old copies, which a host may load all the same."""
-    members = [*all_files(site.inputs), *site.inputs.kernel_state, *site.given]
+    members = [*all_files(site.inputs), *site.inputs.kernel_state, *site.given, *site.edited_rule_files]
     network_files = {file.name for file in state.hosts[name].files}
     owners = {member.host for member in members if member.name in network_files}
     for owner in {member.host for member in members} - {""}:

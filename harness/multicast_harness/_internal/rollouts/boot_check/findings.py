@@ -35,6 +35,7 @@ from .gaps import is_limit_of_lab
 from .listed_state import with_listed_state
 from .measurement import BootMeasurement
 
+BOOT_ERROR_TITLE = "Boot error"
 _UNEVALUATED = (
     AssumptionCode.FILE_NOT_READ,
     AssumptionCode.FIREWALL_INPUT,
@@ -195,7 +196,7 @@ def _rejection(measurement: BootMeasurement, host: str, reason: str) -> Rejectio
             culprits.append(
                 Culprit(file=file.name, line=0, change=change if path in disks.new else "removed")
             )
-    return Rejection(title="Boot error", reason=reason, responsible=tuple(culprits), consequence=reason)
+    return Rejection(title=BOOT_ERROR_TITLE, reason=reason, responsible=tuple(culprits), consequence=reason)
 
 
 def _error_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverified]:

@@ -55,7 +55,10 @@ def with_listed_state(
     unused = {str(need) for need in listed.needs.changes if need not in needs}
     given = {member.name for member in (*old.given, *new.given)}
     cluster_file = cluster_file_name(old, new)
+    unloaded = _unloaded_filters(old, new)
     for doubt in listed.unverified:
+        if doubt.file in unloaded:  # This drops no traffic, and a lost firewall has a separate check.
+            continue
         is_repeated = doubt.file in given and bool(doubt.line or doubt.reason in known)
         if not (is_repeated or doubt.reason in unused or _is_measured(doubt, cluster_file)):
             doubts.append(doubt)
@@ -66,6 +69,19 @@ def with_listed_state(
         rejections=(*result.rejections, *(each for each in listed.rejections if each.reason not in known)),
         losses=(*result.losses, *(each for each in listed.losses if each.reason not in known)),
     )
+
+
+def _unloaded_filters(old: Site, new: Site) -> set[str]:
+    """Return the names of the old listings whose tool no longer has any rules, unless they include NAT."""
+    remaining = {(rules.host, rules.tool) for rules in new.evidence.rules}
+    unloaded, with_nat = set(), set()
+    for rules in old.evidence.rules:
+        if (rules.host, rules.tool) not in remaining:
+            unloaded.add(rules.source)
+        for table in listing_of(rules).tables:
+            if any(chain.translates for chain in table.chains.values()):
+                with_nat.add(rules.source)
+    return unloaded - with_nat
 
 
 def _is_about_flooding(doubt: Unverified) -> bool:
