@@ -29,6 +29,18 @@ class IneffectiveHook:
     reason: str
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class EvaluatedHook:
+    """A hook in the ``stanza`` of an interface. ``has_effect`` is true if the device includes its result."""
+
+    line: int
+    stanza: str
+    phase: str
+    commands: tuple[KernelCommand, ...]
+    has_effect: bool
+    may_fail: bool
+
+
 def vlan_subject(number: int) -> str:
     """Return the name under which ``LineCoverage.about`` records a VLAN or its IP interface."""
     return f"vlan {number}"
@@ -472,6 +484,8 @@ class Device(Groups):
     """The source prefixes of a host's recorded routing rules, by line number. "" matches any source."""
     rejected: dict[int, tuple[str, int]] = field(default_factory=dict, compare=False, repr=False)
     """The prefix that a route or rule rejects, and the prefix length that overrides it, by line."""
+    hooks: list[EvaluatedHook] = field(default_factory=list, compare=False, repr=False)
+    """The hooks that a host runs when it starts its interfaces."""
     ineffective_hooks: dict[int, IneffectiveHook] = field(default_factory=dict, compare=False, repr=False)
     """The hooks of a host whose only command certainly has no effect, by line number."""
     zones: dict[str, str] = field(default_factory=dict, compare=False, repr=False)

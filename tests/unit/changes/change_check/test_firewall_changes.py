@@ -5,6 +5,7 @@ from ipaddress import IPv4Address
 from itertools import product
 
 import pytest
+from multicast_harness._internal.changes.change_check import load_check
 from multicast_harness._internal.net.protocols.firewall import packet_sets
 from multicast_harness._internal.net.protocols.firewall.difference import compare_tables
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet, State
@@ -171,6 +172,37 @@ def test_index_of_an_interface_that_starts_after_nftables_is_unverified(check_ho
     )
 
     assert [doubt.line for doubt in report.unverified] == lines
+
+
+@pytest.mark.parametrize(
+    ("path", "new_mark", "status"),
+    [
+        ("n1/etc/iptables/rules.v4", "\ufeff", "unverified"),
+        ("n1/etc/iptables/rules.v4", "", "passed"),
+        ("rules.v4", "\ufeff", "passed"),
+    ],
+)
+def test_layout_error_of_the_old_file_is_reported(check_hosts, monkeypatch, path, new_mark, status):
+    monkeypatch.setattr(load_check, "_file_findings", lambda *_: ())
+    rules = "*filter\n:INPUT DROP [0:0]\n-A INPUT -p tcp -j ACCEPT\n%sCOMMIT\n"
+
+    report = check_hosts(
+        {path: "\ufeff" + rules % ""}, {path: new_mark + rules % "-A INPUT -p udp -j ACCEPT\n"}
+    )
+
+    assert report.status == status
+    assert any(entry.code == "rules-not-loaded" for entry in report.limits) is (status == "passed")
+
+
+def test_old_index_of_an_interface_that_starts_after_nftables_is_an_assumption(check_hosts):
+    host = {"interfaces": "auto br0\niface br0 inet dhcp\n  bridge-ports eno1\n"}
+    rules = "table inet f {\n chain c {\n  type filter hook input priority 0;\n  iif br0 accept\n%s }\n}\n"
+
+    report = check_hosts(
+        host | {"nftables.conf": rules % ""}, host | {"nftables.conf": rules % "udp dport 5405 accept\n"}
+    )
+
+    assert ("rules-not-loaded", 4) in {(entry.code, entry.line) for entry in report.limits}
 
 
 def test_added_rule_file_with_crlf_is_an_assumption(check_hosts):

@@ -19,6 +19,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HostError, LabError
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_parser import InputFile
+from multicast_harness._internal.ingest.host_service_files import etc_path
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import MARKED_DASH
 from multicast_harness._internal.ingest.rule_files import (
@@ -89,36 +90,42 @@ def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckRe
 
 
 def _layout_findings(old: InputFile | None, new: InputFile) -> Iterator[_Finding]:
-    """Yield the new line endings and blanks that the tool rejects. They may exist only in the user's copy."""
+    """Yield the line endings and blanks that the tool rejects. They may exist only in the user's copy."""
+    file = str(new.path)
     if (tool := loading_tool(new)) and _has_crlf(new):
-        if old is None:
+        if old is None or _has_crlf(old):
             reason = f"the file is assumed to be installed with LF line endings, because {tool} rejects CRLF"
-            yield AssumptionCode.RULES_NOT_LOADED.assumption(file=str(new.path), reason=reason)
-        elif not _has_crlf(old):  # Otherwise, the copies were converted, because the host loads the old file.
+            yield AssumptionCode.RULES_NOT_LOADED.assumption(file=file, reason=reason)
+        else:
             yield Unverified(
-                file=str(new.path),
+                file=file,
                 reason=f"the file now has CRLF line endings, with which {tool} cannot load it",
                 remedy="save the file with LF line endings",
             )
-    known = layout_errors(old) if old else {}
-    for error, line in layout_errors(new).items():
-        if error not in known:
-            reason = f"the file has {error}, so {tool} may load none of its rules"
-            yield Unverified(
-                file=str(new.path), line=line, reason=reason, remedy="correct the file", needs_input=True
-            )
+    old_errors = layout_errors(old) if old else {}
+    new_errors = layout_errors(new)
+    for error, line in new_errors.items():
+        reason = f"the file has {error}, so {tool} may load none of its rules"
+        doubt = Unverified(file=file, line=line, reason=reason, remedy="correct the file", needs_input=True)
+        may_be_pasted = error in old_errors and not etc_path(new.member)
+        yield doubt.out_of_scope(AssumptionCode.RULES_NOT_LOADED) if may_be_pasted else doubt
+    if old_errors and not new_errors:
+        reason = f"the old rules are assumed to be loaded, although their file has {next(iter(old_errors))}"
+        yield AssumptionCode.RULES_NOT_LOADED.assumption(file=file, reason=reason)
 
 
-def _early_interfaces(old: InputFile | None, new: InputFile, site: Site) -> Iterator[BootDoubt]:
-    """Yield the new rules that need a virtual interface, although nftables starts before the network."""
+def _early_interfaces(old: InputFile | None, new: InputFile, site: Site) -> Iterator[_Finding]:
+    """Yield the rules that need a virtual interface, although nftables starts before the network."""
     if not new.member.name.endswith("nftables.conf"):
         return
     known = indexed_interfaces(old) if old else {}
     for name, line in indexed_interfaces(new).items():
         interfaces = [host.device.network.interfaces.get(name) for host in site.hosts]
-        if name not in {"lo", *known} and any(interface and interface.kind for interface in interfaces):
+        if name != "lo" and any(interface and interface.kind for interface in interfaces):
             reason = f"{name} may not exist yet at boot, so nft may load no rules; use iifname or oifname"
-            yield BootDoubt(file=str(new.path), line=line, reason=reason, needs_input=True)
+            doubt = BootDoubt(file=str(new.path), line=line, reason=reason, needs_input=True)
+            # A host that already has such a rule may start nftables later than the distribution does.
+            yield doubt.out_of_scope(AssumptionCode.RULES_NOT_LOADED) if name in known else doubt
 
 
 def _file_findings(old: InputFile | None, new: InputFile, site: Site, load: Loader) -> Iterator[_Finding]:

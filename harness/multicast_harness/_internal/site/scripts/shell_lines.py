@@ -31,8 +31,10 @@ _SEPARATOR = r" ?(?:;|&&) ?"
 _GROUP = rf"(?:{_SIMPLE}|\( ?{_SIMPLE}(?:{_SEPARATOR}{_SIMPLE})* ?\))"
 _PLAIN = rf"{_GROUP}(?:{_SEPARATOR}{_GROUP})*(?: ?\|\| ?(?:(?:/bin/)?true|:|exit 0)|;)?"
 _SHELL_CALL = re.compile(r"""(?:/bin/)?(?:ba)?sh -c (?:"([^"]*)"|'([^']*)')""")
-_AFTER_FALLIBLE = re.compile(r"\b(?:ethtool|resolvconf|resolvectl) [^;]*&&")
-"""Matches a command that depends on the card or on a service, and whose failure skips the next command."""
+FALLIBLE_PROGRAMS = ("ethtool", "resolvconf", "resolvectl")
+"""The harmless programs whose success depends on the card or on a service."""
+_AFTER_FALLIBLE = re.compile(rf"\b(?:{'|'.join(FALLIBLE_PROGRAMS)}) [^;]*&&")
+_FINAL_SUCCESS = re.compile(r"(?:(?:\|\||;)\s*(?:(?:\S*/)?true|:|exit 0)|&)[\s;)]*$")
 _INTERFACE_VARIABLE = re.compile(r"('[^']*')|\$IFACE\b|\$\{IFACE\}")
 
 
@@ -44,6 +46,11 @@ def is_plain(code: str) -> bool:
     if _AFTER_FALLIBLE.search(code):
         return False
     return re.fullmatch(_PLAIN, _INTERFACE_VARIABLE.sub(lambda match: match[1] or "name", code)) is not None
+
+
+def ignores_failure(code: str) -> bool:
+    """Return whether a command line has the exit status 0 even if its commands fail."""
+    return _FINAL_SUCCESS.search(code) is not None
 
 
 def without_comment(line: str) -> str:

@@ -48,6 +48,7 @@ from .cluster_lines import unverified_cluster_lines
 from .combinations import VLAN_MTU
 from .differences import HostDifference, Severity, Surroundings
 from .firewalld import firewalld_findings, is_compared_zone
+from .hook_failures import skippable_hooks
 from .name_resolution import name_findings
 from .proxmox_firewall import proxmox_firewall_findings
 from .proxmox_inputs import Finding, proxmox_files
@@ -98,6 +99,8 @@ def host_findings(
     is_routed = inventory.is_routed and not inventory.is_on_link
     for pair in pairs:
         is_switch = bool(pair.old.platform.profile)
+        if pair.new.device.hooks and not pair.is_removed:
+            yield from skippable_hooks(pair.old.device, pair.new.device, file_of[id(pair.new)])
         if is_switch or pair.old is pair.new:
             continue
         host_changes, cluster_changes = _split_changes(pair, new_site)

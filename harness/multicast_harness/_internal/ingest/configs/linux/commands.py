@@ -11,7 +11,14 @@ import re
 from collections.abc import Sequence
 
 from multicast_harness._internal.secrets import HIDDEN
-from multicast_harness._internal.site.devices import IneffectiveHook, Settings, StaticGroup, Tunnel, state
+from multicast_harness._internal.site.devices import (
+    EvaluatedHook,
+    IneffectiveHook,
+    Settings,
+    StaticGroup,
+    Tunnel,
+    state,
+)
 from multicast_harness._internal.site.scripts import shell_lines
 from multicast_harness._internal.site.scripts.bridge_options import (
     has_known_values,
@@ -61,13 +68,24 @@ def parse_command_line(
     order = order or HookOrder(host=host)
     known_routes = len(host.device.routes)
     fates = [_command(host, words, interface, phase, order) for words in relevant]
-    if len(commands) == 1 and not parse_kernel_command(commands[0]).ignored:
+    parsed = tuple(map(parse_kernel_command, commands))
+    if len(parsed) == 1 and not parsed[0].ignored:
         host.plain_hooks[host.decision.line.number] = interface
     if len(relevant) > 1:
         host.device.ineffective_hooks.pop(host.decision.line.number, None)
     has_effect = LineStatus.USED in fates or len(host.device.routes) > known_routes
     if has_effect and not shell_lines.is_plain(code):
-        return _unknown(host)
+        fates.append(_unknown(host))
+    may_fail = LineStatus.NOT_UNDERSTOOD in {*fates, host.decision.fate} or any(map(order.may_fail, parsed))
+    hook = EvaluatedHook(
+        line=host.decision.line.number,
+        stanza=interface,
+        phase=phase,
+        commands=parsed,
+        has_effect=has_effect,
+        may_fail=may_fail and not shell_lines.ignores_failure(code),
+    )
+    host.device.hooks.append(hook)
     return worst_status(fates)
 
 

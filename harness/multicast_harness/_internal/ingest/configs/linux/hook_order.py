@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from multicast_harness._internal.site.host_settings.tools import Tool
 from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
+from multicast_harness._internal.site.scripts.shell_lines import FALLIBLE_PROGRAMS
 from .links import Host, Kind
 
 
@@ -64,6 +65,17 @@ class HookOrder:
             if link.kind is not Kind.BRIDGE or link.software:
                 return Obstacle(f"{name} is not a Linux bridge", is_certain=command.kind == "bridge")
         return None if link is None or link.kind is Kind.PLAIN else self._absence(name, stanza, phase)
+
+    def may_fail(self, command: KernelCommand) -> bool:
+        """Return whether the success of a well-formed command depends on more than the host's files show."""
+        if command.argv[0] in FALLIBLE_PROGRAMS:
+            return True
+        if command.subject is Subject.ROUTE:  # The route may exist, or its gateway may be unreachable.
+            return True
+        if not command.interface:
+            return False
+        declared = [link.name for link in self.host.links.values() if link.is_declared]
+        return command.interface not in with_lower_links(self.host, [*declared, *self.auto, *self.creators])
 
     def _is_started(self, stanza: str) -> bool:
         classes = self.host.device.start_classes
