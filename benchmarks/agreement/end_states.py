@@ -8,10 +8,9 @@ file, and the first seeds of the two generators. The commands are "check-change 
 "rehearse". Neither searches for an order of steps or starts a lab here. Their needs, losses, invalid files,
 simulations and doubts must be equal, with these exceptions:
 
-- The doubts about the rollout itself are not compared.
+- The doubts about the rollout itself, such as a file that no step installs, are not compared.
 - A rehearsal turns the doubts about the lines that its lab applies into assumptions. They are compared
   in their original form, and counted.
-- A changed file that no step installs is a further doubt of the rehearsal.
 
 The table of checks also runs in a shuffled order, which must not change its findings. The exit code is 1 if
 any case has a difference.
@@ -36,7 +35,7 @@ from multicast_harness import check_change, rehearse
 from multicast_harness._internal.api import changes, rehearsing
 from multicast_harness._internal.changes.change_check import gate
 from multicast_harness._internal.changes.change_check.cluster_needs import findings
-from multicast_harness._internal.changes.change_check.line_diff import Downtime, UnparsedFile, Unverified
+from multicast_harness._internal.changes.change_check.line_diff import Downtime, Unverified
 from multicast_harness._internal.changes.change_check.report import ChangeReport
 from multicast_harness._internal.rollouts.rehearsal import end_state
 from multicast_harness._internal.verdict import decide
@@ -96,8 +95,7 @@ def compare(old: Path, new: Path, rng: Random) -> Comparison:
     of_check = set(_findings(checked))
     of_rehearsal = set(_findings(replace(rehearsed, unverified=[*rehearsed.unverified, *left_to_lab])))
     differences = [f"only check-change: {finding}" for finding in of_check - of_rehearsal]
-    further = [finding for finding in of_rehearsal - of_check if not isinstance(finding, UnparsedFile)]
-    differences += [f"only rehearse: {finding}" for finding in further]
+    differences += [f"only rehearse: {finding}" for finding in of_rehearsal - of_check]
     if depends_on_order:
         differences.append("the findings depend on the order of the checks")
     return Comparison(status=checked.status, differences=sorted(differences), left_to_lab=left_to_lab)
@@ -126,7 +124,8 @@ def _rehearse(old: Path, new: Path) -> tuple[ChangeReport, list[Unverified]]:
         rehearse(old, new, lab=False)
     report = run_rehearsal.call_args.args[0].end_state
     all_doubts = without_applied.call_args.args[0].unverified
-    return report, [doubt for doubt in all_doubts if doubt not in report.unverified]
+    left_to_lab = [doubt for doubt in all_doubts if doubt not in report.unverified]
+    return end_state.end_state_report(report, is_confirmed=False), left_to_lab
 
 
 def _findings(report: ChangeReport) -> Iterator[object]:

@@ -2,7 +2,8 @@
 
 import pytest
 from multicast_harness import check_change, rehearse
-from multicast_harness._internal.changes.change_check.line_diff import BOOT_REMEDY
+from multicast_harness._internal.changes.change_check.line_diff import BOOT_REMEDY, UninstalledFile
+from multicast_harness._internal.rollouts.rehearsal.end_state import end_state_report
 
 from support.changes.host_fixes import (
     CLOSED_FIREWALL,
@@ -164,3 +165,24 @@ def test_repair_that_depends_on_flooding_is_unverified(tmp_path, rules, exit_cod
         (folder / "ex1.conf").unlink()
         (folder / "sw1.cfg").write_text(switch)
     assert check(folders).exit_code == exit_code
+
+
+def test_rate_limit_is_a_doubt_about_the_end_state_until_a_lab_confirms_it(tmp_path):
+    rules = saved_rules(MULTICAST_RULE, "-A INPUT -p udp -m limit --limit 1/min -j ACCEPT")
+    folders = Variation("rate limit", CLOSED_FIREWALL, rules).write(tmp_path)
+
+    end_state = rehearse(*folders, lab=False).end_state
+
+    assert end_state.status == "unverified"
+    assert end_state.unverified == check(folders).unverified
+    assert end_state_report(end_state, is_confirmed=True).status == "passed"
+
+
+def test_harmless_file_that_no_step_installs_is_only_a_doubt_about_the_steps(tmp_path):
+    files = {"etc/sysctl.d/90-buffers.conf": "net.core.rmem_max = 16777216\n"}
+    folders = Variation("tuning", HEALTHY, files).write(tmp_path)
+
+    rehearsal = rehearse(*folders, lab=False)
+
+    assert rehearsal.end_state.status == check(folders).status == "passed"
+    assert any(isinstance(doubt, UninstalledFile) for doubt in rehearsal.open_doubts)

@@ -320,6 +320,13 @@ class Downtime(Unverified):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class UninstalledFile(Unverified):
+    """A changed file that is evaluated as part of the new state, but that no step of a rehearsal installs."""
+
+    reason: str = "no step of the rehearsal installs this file"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class UnparsedFile(Unverified):
     """A changed file that has no line-by-line comparison."""
 

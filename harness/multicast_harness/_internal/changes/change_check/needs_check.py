@@ -74,6 +74,8 @@ class CheckScope(Flag):
     """Only NEW. An intermediate state may still contain old addresses, or lack redundancy."""
     ORDER = auto()
     """The start, the order of the steps, and the loss during them. A rehearsal tests these itself."""
+    INSTALLATION = auto()
+    """The files that the steps of a rehearsal must install. ``ALL`` omits it, as a check has no steps."""
     STATES = EVERY_STATE | END_STATE
     ALL = STATES | ORDER
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
 from multicast_harness._internal.changes.change_check.cluster_check import change_effect
 from multicast_harness._internal.changes.change_check.line_diff import (
@@ -48,10 +48,17 @@ _WHOLE_FILE = 0
 """The line number of a finding that concerns a whole file."""
 
 
-def without_applied(result: CheckResult, sites: Sequence[Site], states: Sequence[SiteState]) -> CheckResult:
+def without_applied(
+    result: CheckResult,
+    sites: Sequence[Site],
+    states: Sequence[SiteState],
+    *,
+    keeps_model_limits: bool = False,
+) -> CheckResult:
     """Turn the unverified changes that the replica applies into assumptions.
 
-    ``sites`` and ``states`` both begin with the old and the new version.
+    ``sites`` and ``states`` both begin with the old and the new version. With ``keeps_model_limits``,
+    the changes that the model cannot simulate remain unverified.
     """
     old, new = states[:2]
     applied_lines = _applied_lines(sites, old, new)
@@ -61,13 +68,20 @@ def without_applied(result: CheckResult, sites: Sequence[Site], states: Sequence
         place = finding.file, finding.line
         # A replica has neither the missing input nor the unknown hosts that may lose a path.
         is_applied = place in applied_lines and not isinstance(finding, PossibleLoss)
-        is_rehearsed = is_applied or place in cluster_traffic_lines or finding.is_model_limit
+        is_rehearsed = is_applied or place in cluster_traffic_lines
+        if finding.is_model_limit:
+            is_rehearsed = not keeps_model_limits
         if is_rehearsed and not finding.needs_input:
-            limited = replace(finding, reason=f"rehearsed only with the cluster's traffic; {finding.reason}")
-            assumptions.append(limited.out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY))
+            assumptions.append(as_rehearsed(finding))
         else:
             remaining.append(finding)
     return replace(result, unverified=tuple(remaining), assumptions=(*assumptions, *result.assumptions))
+
+
+def as_rehearsed(finding: Unverified) -> Assumption:
+    """Return the assumption that remains of a doubt about a change that the replica applies."""
+    limited = replace(finding, reason=f"rehearsed only with the cluster's traffic; {finding.reason}")
+    return limited.out_of_scope(AssumptionCode.CLUSTER_TRAFFIC_ONLY)
 
 
 def _applied_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> set[Place]:

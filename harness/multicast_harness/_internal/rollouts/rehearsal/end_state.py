@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BOOT_TITLE
+from multicast_harness._internal.changes.change_check.line_diff import UninstalledFile, Unverified
 from multicast_harness._internal.changes.change_check.load_check import Loader, check_loading
 from multicast_harness._internal.changes.change_check.needs_check import NeedOptions
 from multicast_harness._internal.changes.change_check.report import NEEDS_TITLE, ChangeReport
@@ -17,7 +18,7 @@ from multicast_harness._internal.changes.tickets.check import Evaluate, TicketCh
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import Site
-from .coverage import without_applied
+from .coverage import as_rehearsed, without_applied
 from .inputs import Rollout
 
 _RESULTS = {
@@ -62,12 +63,33 @@ class EndStateCheck:
         check = ChangeCheck(old, new, fencing=self.fencing, needs=self.options)
         result = check.run(Batch(), report_progress)
         result = check_loading(result, old, new, self.load)
-        result = without_applied(result, (old, new), states)
+        result = without_applied(result, (old, new), states, keeps_model_limits=True)
         for name, folder in self.rollout.inputs.folders.items():
             self.on_progress(f"checking {name}")
             old_and_intermediate = (self.rollout.parser.old, self.rollout.folders[name])
             result = folder.add_findings(result, old_and_intermediate, self.load)
         return result
+
+
+def is_left_to_lab(doubt: Unverified) -> bool:
+    """Return whether a doubt exists only because the model cannot simulate a network that a lab can run."""
+    return doubt.is_model_limit and not doubt.needs_input
+
+
+def end_state_report(report: ChangeReport, *, is_confirmed: bool) -> ChangeReport:
+    """Return a report without the doubts about the steps.
+
+    ``is_confirmed`` is true if a lab has found the rollout safe, which settles the limits of the model.
+    """
+    settled = [doubt for doubt in report.unverified if is_confirmed and is_left_to_lab(doubt)]
+    omitted = {*settled, *(doubt for doubt in report.unverified if isinstance(doubt, UninstalledFile))}
+    result = replace(
+        report.result,
+        unverified=tuple(doubt for doubt in report.result.unverified if doubt not in omitted),
+        assumptions=(*map(as_rehearsed, settled), *report.result.assumptions),
+    )
+    remaining = [doubt for doubt in report.unverified if doubt not in omitted]
+    return replace(report, result=result, unverified=remaining)
 
 
 def is_viable(report: ChangeReport) -> bool:

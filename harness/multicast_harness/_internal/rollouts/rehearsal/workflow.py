@@ -33,7 +33,7 @@ from ..procedures.ordering.steps import StepAction, final_state
 from ..procedures.ordering.syntax import StepParser
 from ..procedures.ordering.transients import LINK_RESTART_S
 from . import coverage, other_cablings
-from .end_state import is_viable
+from .end_state import end_state_report, is_left_to_lab, is_viable
 from .inputs import Rollout
 from .lab_daemon import describe_missing_ring
 from .rehearser import ProcedureTrial, RehearsalOutcome, Rehearser
@@ -231,9 +231,11 @@ def _result(
         *_unapplied(outcome, rollout.parser, rollout.source),
         *unknown_needs,
         *token_doubts(rollout.inputs.old, trial.scenario.slots),
-        *request.end_state.unverified,
+        *(finding for finding in request.end_state.unverified if not is_left_to_lab(finding)),
         *step_dependencies(rollout, trial, request.end_state),
     )
+    end_state = end_state_report(request.end_state, is_confirmed=trial.is_rehearsed and trial.is_safe)
+    request = replace(request, end_state=end_state)
     if doubt is not None:
         # The question about the steps replaces that about the new state.
         others = [finding for finding in unapplied if not isinstance(finding, CablingQuestion)]

@@ -18,7 +18,7 @@ from multicast_harness._internal.changes.needs.end_state.subnets import configur
 from multicast_harness._internal.changes.needs.start_state.start_comparison import start_mismatches
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.load import Site
-from ..line_diff import FaultyLine, SettingChange, ToolDependence, Unverified
+from ..line_diff import FaultyLine, SettingChange, ToolDependence, UninstalledFile, Unverified
 from ..losses import ReplacedGateway
 from ..needs_check import CheckScope, NeedsCheck, flooding_doubts
 from ..pairing import DevicePair
@@ -52,11 +52,12 @@ class CheckedChange(NamedTuple):
 
 
 class _Check(NamedTuple):
-    """A row of ``CHECKS``. It runs within ``scope``, and its revisions also need ``revises_in``."""
+    """A row of ``CHECKS``. It runs within ``scope``."""
 
     scope: CheckScope
     run: Callable[[CheckedChange], Iterable[Finding | Revision]]
-    revises_in: CheckScope = CheckScope.EVERY_STATE
+    is_installed: bool = True
+    """Whether the steps of a rehearsal install the files whose doubts the check withdraws."""
 
 
 def run_checks(change: CheckedChange, scope: CheckScope) -> list[Finding]:
@@ -69,10 +70,13 @@ def run_checks(change: CheckedChange, scope: CheckScope) -> list[Finding]:
     for check in CHECKS:
         if check.scope not in scope:
             continue
+        lacks_step = CheckScope.INSTALLATION in scope and not check.is_installed
         for result in check.run(change):
             if not isinstance(result, Revision):
                 added.append(result)
-            elif check.revises_in in scope:
+            elif lacks_step and isinstance(result.finding, Unverified):
+                replacements.setdefault(result.finding, []).append(UninstalledFile(file=result.finding.file))
+            else:
                 replacements.setdefault(result.finding, []).append(result.replacement)
     revised: list[Finding] = []
     for finding in change.findings:
@@ -198,9 +202,16 @@ CHECKS = (
     _Check(_EVERY_STATE, _revise_port_security),
     _Check(_EVERY_STATE, _revise_mtu_races),
     _Check(_EVERY_STATE, _revise_gateways),
-    # No step of a rehearsal installs the files that these two checks evaluate, so they remain doubts there.
-    _Check(_END_STATE, lambda change: revise_files(change.findings, change.needs, *change.sites), _ORDER),
-    _Check(_END_STATE, lambda change: revise_migration(change.findings, change.needs, change.sites), _ORDER),
+    _Check(
+        _END_STATE,
+        lambda change: revise_files(change.findings, change.needs, *change.sites),
+        is_installed=False,
+    ),
+    _Check(
+        _END_STATE,
+        lambda change: revise_migration(change.findings, change.needs, change.sites),
+        is_installed=False,
+    ),
     _Check(_EVERY_STATE, lambda change: StorageCheck(change.needs, *change.sites).findings()),
     _Check(_EVERY_STATE, _guest_findings),
     _Check(_EVERY_STATE, lambda change: path_doubts(change.needs, change.sites[1])),
