@@ -51,6 +51,25 @@ def test_repair_passes_only_if_the_lab_starts_with_the_observed_fault(tmp_path, 
     assert result.status == status, result.verdict
 
 
+@pytest.mark.parametrize(("isolated", "status"), [(3, "passed"), (2, "unverified")])
+def test_rule_that_only_a_lab_evaluates_may_break_the_start_of_the_observed_node(tmp_path, isolated, status):
+    drop = "  udp dport 5405 meta cpu != 77 drop\n"
+    rules = (
+        f"table inet f {{\n chain c {{\n  type filter hook input priority 0; policy accept;\n{drop} }}\n}}\n"
+    )
+    file = f"flush ruleset\n{rules}"
+    others = [number for number in (1, 2, 3) if number != isolated]
+    firewall = {"nft list ruleset": rules, "/etc/nftables.conf": file}
+    old = write_site(tmp_path / "old", [others, [isolated]], {3: firewall})
+    new = write_fix(
+        tmp_path / "new", {"n3/etc/nftables.conf": file.replace(drop, f"  udp dport 5405 accept\n{drop}")}
+    )
+
+    result = rehearse(old, new)
+
+    assert result.status == status, result.verdict
+
+
 def test_repair_of_an_mtu_is_rehearsed_although_the_ring_of_the_lab_cannot_form_before(tmp_path):
     config = corosync_conf("udpu").replace("totem {", "totem {\n netmtu: 8982")
     jumbo = {number: interfaces_file(number) + " mtu 9000\n" for number in (1, 2, 3)}

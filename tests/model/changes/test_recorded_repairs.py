@@ -13,6 +13,7 @@ from multicast_harness._internal.changes.needs.start_state.start_comparison impo
 from multicast_harness._internal.changes.planned.apply import apply_change
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
 from multicast_harness._internal.rollouts.rehearsal.scenario import _group_address_arguments
 from multicast_harness._internal.site.changes import FilePatch, HostCommands, SiteChange
 
@@ -112,11 +113,11 @@ def test_replacing_an_unplugged_bridge_port_is_not_a_loss(tmp_path, old_flags, n
     assert (check_change(old, new, lab=False).exit_code is ExitCode.FAILED) is is_loss
 
 
-@pytest.mark.parametrize(("port", "joins"), [("eth1", True), ("none", False)])
-def test_replica_joins_the_group_only_on_a_bridge_that_it_builds(tmp_path, port, joins):
+@pytest.mark.parametrize("port", ["eth1", "none"])
+def test_replica_builds_the_bridge_on_which_it_joins_the_group(tmp_path, port):
     text = interfaces_file(3).replace("eth1", "br0") + f" bridge_ports {port}\n"
     state, _ = start_of(write_trees(tmp_path, {INTERFACES: text}, transport="udp"))
-    assert bool(_group_address_arguments(state, "n3", state.config)) is joins
+    assert _group_address_arguments(state, "n3", state.config)[-1] in host_table(state.hosts["n3"], ()).links
 
 
 def test_fix_adds_a_missing_prefix_length(tmp_path):

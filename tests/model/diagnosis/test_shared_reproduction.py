@@ -7,15 +7,19 @@ import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.inputs.written_fix import INDEX, FixIndex
+from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.cablings.search import Cablings
 from multicast_harness._internal.changes.needs.cablings.stated_multicast import lost_connections
+from multicast_harness._internal.changes.needs.predicted_health import predict_pattern
+from multicast_harness._internal.health.comparison import Aspect, Property
 from multicast_harness._internal.ingest.bundles import InputFileError
 from multicast_harness._internal.ingest.draft.measured_profiles import list_alternatives
 from multicast_harness._internal.ingest.load import load_site
+from multicast_harness._internal.replica.cluster_scenario import HEAVY_LOAD
 from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
 from multicast_harness._internal.site.changes import NO_CONDITIONS, FaultConditions, UnknownNetwork
 
-from support.sites.collected_sites import INTERFACES, interfaces_file, write_site
+from support.sites.collected_sites import INTERFACES, interfaces_file, write_fix, write_site
 from support.sites.symptom_sites import Evidence, Fault, write_case
 
 NO_QUERIER, IGMP_DROPPED = Fault("no-querier"), Fault("igmp-dropped", 1)
@@ -84,6 +88,16 @@ def test_diagnosed_snooping_withholds_the_pass_unless_the_loss_began_at_the_expi
     assert doubted_codes(start.versions.assumptions) == {AssumptionCode.SNOOPING_STATE}
 
 
+@pytest.mark.slow
+def test_lab_has_the_load_and_the_start_order_of_the_replica(tmp_path):
+    old = write_site(tmp_path / "old", [(1, 2), (3,)])
+    new = write_fix(tmp_path / "new", {f"n3{INTERFACES}": interfaces_file(3) + " mtu 9000\n"})
+    conditions = FaultConditions(has_heavy_load=True, first_node="n3")
+    (new / INDEX).write_text(FixIndex(inputs=["../old"], originals={}, conditions=conditions).as_text())
+    cluster = mcast.rehearse(old, new, lab=False).runbook.trial.scenario.sections["traffic"]["cluster"]
+    assert (cluster["size"], set(cluster["starts"])) == (HEAVY_LOAD["size"], {"n1", "n2"})
+
+
 def test_conditions_do_not_apply_to_archives_of_a_healthy_cluster(tmp_path):
     start = start_of(write_site(tmp_path, transport="udp"), FaultConditions(network=UnknownNetwork.SNOOPS))
     assert start.old.setting.conditions == NO_CONDITIONS
@@ -98,12 +112,15 @@ def test_conditions_do_not_apply_to_archives_of_a_healthy_cluster(tmp_path):
     ],
     ids=["bridge", "VLAN", "Open vSwitch"],
 )
-def test_lab_has_the_addresses_of_an_interface_without_a_card(tmp_path, name, lines):
+def test_interface_without_a_card_diverts_only_the_packets_that_its_host_sends(tmp_path, name, lines):
     stanza = f"auto {name}\niface {name} inet static\n address 10.0.0.99/25\n{lines}"
     folder = write_site(tmp_path, overrides={3: {INTERFACES: interfaces_file(3) + stanza}})
     site = replace(load_site([folder]), persistent={"n3"})
-    host = Cablings([site, site]).old.hosts["n3"]
-    assert host_table(host, vlans=()).links[name].addresses == ("10.0.0.99/25",)
+    start = Cablings([site, site]).old
+    assert host_table(start.hosts["n3"], vlans=()).links[name].addresses == ("10.0.0.99/25",)
+    holds = predict_pattern(Assessment(start)).holds
+    assert holds[Property.of_pair(Aspect.LINK, ("n1", "n3"), 0)] is False
+    assert Property(Aspect.DIRECTION, ("n1", "n3"), 0) not in holds
 
 
 @pytest.mark.parametrize("setting", ["flood_until", "checks", "querier_defaults.query_interval"])

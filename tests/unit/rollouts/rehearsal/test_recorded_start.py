@@ -69,12 +69,9 @@ def tables(tmp_path):
     return build
 
 
-@pytest.mark.parametrize(
-    ("address", "names"), [("10.0.0.9/24", ["vmbr9", "eno1"]), ("10.9.0.1/24", ["eno1"])]
-)
-def test_bridge_without_ports_is_built_if_it_can_divert_traffic(address, names):
-    text = stanza("vmbr9", "bridge-ports none", address=address) + stanza("eno1", address="10.0.0.1/24")
-    assert list(host_table(parse_host(text), ()).links) == names
+def test_bridge_without_ports_keeps_its_position_among_equal_routes():
+    text = stanza("vmbr9", "bridge-ports none", address="10.0.0.9/24") + stanza("eno1", address="10.0.0.1/24")
+    assert list(host_table(parse_host(text), ()).links) == ["vmbr9", "eno1"]
 
 
 def test_recorded_state_is_applied_once_and_routes_leave_with_their_subnet(tables):

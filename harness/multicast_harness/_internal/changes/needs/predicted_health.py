@@ -24,7 +24,7 @@ from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, Transport
 from multicast_harness._internal.site.names import match_device_name
 from .assessment import Assessment
-from .catalogue import corosync_needs
+from .catalogue import QUORUM, corosync_needs
 from .delivery import Connection, ConnectionOutcome, Health
 from .membership import incompatibility
 from .state import SiteState, cluster_nodes, is_same_config
@@ -63,14 +63,24 @@ def translating_nodes(assessment: Assessment) -> set[str]:
     return {connection.sender for connection in connections if assessment.outcome(connection).is_translated}
 
 
+def possibly_excluded(assessment: Assessment) -> frozenset[str]:
+    """Return the nodes that were seen without quorum, if only a lab can decide whether they have it."""
+    seen = assessment.state.seen_without_quorum
+    return seen if seen and assessment.needs[QUORUM].health is Health.UNKNOWN else frozenset()
+
+
 def early_nodes(assessment: Assessment) -> set[str]:
     """Return the nodes that must start first, so that a new cluster shows the fault of a running one."""
-    diagnosed = assessment.state.setting.conditions.first_node
-    if diagnosed and (node := match_device_name(diagnosed, list(assessment.state.running))):
+    state = assessment.state
+    diagnosed = state.setting.conditions.first_node
+    if diagnosed and (node := match_device_name(diagnosed, list(state.running))):
         return {node}
-    if assessment.state.config.transport is Transport.UDPU and not assessment.membership.is_whole:
+    if state.config.transport is Transport.UDPU:
         # The joins of a node that only sends keep the other nodes from forming their first ring.
-        return set(assessment.membership.quorate)
+        if not assessment.membership.is_whole:
+            return set(assessment.membership.quorate)
+        if excluded := possibly_excluded(assessment):
+            return state.running.keys() - excluded
     return translating_nodes(assessment)  # NAT does not apply to a connection that the peer has opened.
 
 

@@ -229,13 +229,14 @@ def _is_reachable(node: str, state: SiteState) -> bool:
 
 
 def with_observed_quorum(state: SiteState, old: Site) -> SiteState:
-    """Return the state of OLD, marked if the status of every node shows that it has quorum."""
+    """Return the state of OLD, with the quorum that the status of the nodes shows."""
     evidence = read_evidence(old)
     if evidence is None:
         return state
-    views = evidence.symptom.views
-    shows_quorum = all(name in views and views[name].is_quorate for name in evidence.names(state.files))
-    return replace(state, shows_quorum=shows_quorum)
+    views, nodes = evidence.symptom.views, evidence.names(state.files)
+    shows_quorum = all(name in views and views[name].is_quorate for name in nodes)
+    inquorate = frozenset(nodes[name] for name in nodes.keys() & views if views[name].is_quorate is False)
+    return replace(state, shows_quorum=shows_quorum, seen_without_quorum=inquorate)
 
 
 def _deviating_configs(state: SiteState, old: Site) -> dict[str, ClusterConfig]:

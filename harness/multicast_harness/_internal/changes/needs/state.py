@@ -159,6 +159,8 @@ class SiteState:
     """The state before the last step, on which quorum depends. It is None at the start of a rollout."""
     shows_quorum: bool = False
     """Whether the archives show that all nodes have quorum at the start, even if no new connection works."""
+    seen_without_quorum: frozenset[str] = frozenset()
+    """The nodes whose status shows no quorum at the start, even if only a lab can evaluate the reason."""
     lasts_s: float | None = None
     """The length of the state if it is part of a restart. Otherwise, the operator may pause in it."""
 

@@ -17,7 +17,7 @@ from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.changes.needs.assessment import NeedResult
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring
+from multicast_harness._internal.changes.needs.predicted_health import forms_ring, possibly_excluded
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.errors import HostError, HostRefusedError, RuleRejectedError, ScenarioError
@@ -283,8 +283,11 @@ class Rehearser:
         predicted_start, observed_start = trial.results[0], results[0]
         start = trial.scenario.assessments[0]
         may_stall = start.membership.is_whole and not forms_ring(start)
-        # A stalled start excuses every node, so it must not replace the prediction of a harmful step.
-        may_lack_quorum = (may_stall and trial.harmful_step is None) or _lacks_quorum(predicted_start)
+        inquorate = observed_start.inquorate.keys()
+        is_as_recorded = bool(inquorate) and inquorate <= possibly_excluded(start)
+        # A broken start excuses its nodes, so it must not replace the prediction of a harmful step.
+        is_explained = (may_stall or is_as_recorded) and trial.harmful_step is None
+        may_lack_quorum = is_explained or _lacks_quorum(predicted_start)
         if _lacks_quorum(observed_start) and not may_lack_quorum:
             # The fault may be that of the replica, and it would excuse the harm of every step.
             failed_start = describe_failed_start(history, 0.0, observed_start.slot.end_s)

@@ -10,7 +10,11 @@ from typing import NamedTuple
 
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import early_nodes, forms_ring
+from multicast_harness._internal.changes.needs.predicted_health import (
+    early_nodes,
+    forms_ring,
+    possibly_excluded,
+)
 from multicast_harness._internal.changes.needs.state import (
     SiteState,
     link_addresses,
@@ -398,7 +402,7 @@ class RehearsalScenario:
             step = slot.transition.step
             if step.text:
                 why = f"after: {step.text}"
-            elif forms_ring(assessment):
+            elif forms_ring(assessment) and not possibly_excluded(assessment):
                 why = "before the rollout"
             else:
                 continue  # The rollout repairs a cluster that is broken at first.

@@ -6,7 +6,7 @@ import math
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring
+from multicast_harness._internal.changes.needs.predicted_health import forms_ring, possibly_excluded
 from multicast_harness._internal.changes.needs.state import SiteState
 from ..procedures.ordering.assessments import assessment_of, link_needs
 from ..procedures.ordering.steps import (
@@ -225,7 +225,8 @@ def _settling_s(transition: StepTransition, phases: Sequence[TransientPhase]) ->
         phase_ends_s = [phase.until_s + negotiation_s(phase, after) for phase in phases]
         outage_s = max(phase_ends_s, default=0.0)
         settling_s = max(settling_s, new_ring_s(before), new_ring_s(after)) + outage_s
-    if not forms_ring(assessment_of(before)):  # The partitions may need to merge.
+    previous = assessment_of(before)
+    if not forms_ring(previous) or possibly_excluded(previous):  # The partitions may need to merge.
         settling_s += new_ring_s(after) + _device_vote_s(after)
     return settling_s
 

@@ -15,7 +15,7 @@ from multicast_harness._internal.changes.change_check.report import ChangeReport
 from multicast_harness._internal.changes.needs.cablings.doubts import CablingDoubt
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.changes.needs.predicted_health import forms_ring
+from multicast_harness._internal.changes.needs.predicted_health import forms_ring, possibly_excluded
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.engine.netns.hosts.commands import find_tool, has_corosync
 from multicast_harness._internal.engine.runner import backends
@@ -282,6 +282,8 @@ def _why_fencing_is_derived(rollout: Rollout, backend: str) -> str:  # noqa: PLR
     if not forms_ring(assessment := assessment_of(start)):
         fault = "the ring loses large packets" if assessment.membership.is_whole else "a node is cut off"
         return f"{fault} before the rollout"
+    if possibly_excluded(assessment):
+        return "a node is cut off before the rollout"
     if start.files.keys() - start.running.keys():  # Pacemaker would fence that node when the lab starts.
         return "corosync is stopped on a node before the rollout"
     return ""
