@@ -194,6 +194,12 @@ def test_layout_error_of_the_old_file_is_reported(check_hosts, monkeypatch, path
     assert any(entry.code == "rules-not-loaded" for entry in report.limits) is (status == "passed")
 
 
+@pytest.mark.parametrize("mark", ["", "\ufeff"])
+def test_layout_error_of_an_unchanged_file_is_an_assumption(check_hosts, mark):
+    files = {"n1/etc/iptables/rules.v4": mark + OPEN}
+    assert any(entry.code == "rules-not-loaded" for entry in check_hosts(files, files).limits) is bool(mark)
+
+
 def test_old_index_of_an_interface_that_starts_after_nftables_is_an_assumption(check_hosts):
     host = {"interfaces": "auto br0\niface br0 inet dhcp\n  bridge-ports eno1\n"}
     rules = "table inet f {\n chain c {\n  type filter hook input priority 0;\n  iif br0 accept\n%s }\n}\n"

@@ -30,6 +30,9 @@ def findings(report):
     [
         (TUNING, FIX, ["doubt"]),
         (ROUTE, FIX, ["doubt"]),
+        ("up ip address add 10.0.0.11/24 dev br0", FIX, ["doubt"]),
+        (FIX, "pre-up ethtool -K eno1 tso off || true", []),
+        ("bridge-stp off", "pre-up ethtool -K eno1 tso off", ["host-setting"]),
         ("up /usr/local/bin/tune", FIX, ["doubt"]),
         ("up ip link set eth7 txqueuelen 2000", FIX, ["doubt"]),
         ("up ip route add 10.8.0.1/24 via 10.0.0.2", ROUTE, ["doubt"]),

@@ -66,7 +66,17 @@ def check_loading(result: CheckResult, before: Site, after: Site, load: Loader) 
             findings += _layout_findings(old, new)
             findings += _early_interfaces(old, new, after)
             findings += _file_findings(old, new, after, load)
+        elif etc_path(new.member):
+            findings += _unchanged_errors(new, after)
     return _with_findings(result, findings)
+
+
+def _unchanged_errors(file: InputFile, site: Site) -> Iterator[_Finding]:
+    """Yield an assumption for each reason why a host may not load a file that the change leaves alone."""
+    for error, line in layout_errors(file).items():
+        reason = f"the rules are assumed to be loaded, although their file has {error}"
+        yield AssumptionCode.RULES_NOT_LOADED.assumption(file=str(file.path), line=line, reason=reason)
+    yield from _early_interfaces(file, file, site)
 
 
 def _with_findings(result: CheckResult, findings: Sequence[_Finding]) -> CheckResult:

@@ -69,8 +69,8 @@ def with_measurements(
     outdated = set(map(str, result.needs.changes))
     if knows_more:
         result = with_listed_state(result, measurement, sites, overrules=overrules)
-        assert result.needs is not None
-        outdated.update(map(str, result.needs.changes))
+    assert result.needs is not None
+    outdated.update(map(str, result.needs.changes))
     changes = [_revise_need(change, measurement, overrules=overrules) for change in result.needs.changes]
     outdated.difference_update(map(str, changes))
     unverified = [

@@ -86,7 +86,7 @@ def input_gaps(
 def _optional_programs(host: HostDisks) -> dict[str, str]:
     """Return the new programs whose absence would cause no error, each with the name of its caller."""
     supplied = {PurePosixPath(path).name for path in host.new}
-    programs = {}
+    programs: dict[str, str] = {}
     for path, file in host.new.items():
         if path in host.changed:
             added = optional_programs(path, file.text)

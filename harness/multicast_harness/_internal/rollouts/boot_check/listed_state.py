@@ -51,7 +51,9 @@ def with_listed_state(
 
     # The second check repeats the question about flooding if it still applies.
     doubts = [doubt for doubt in result.unverified if not (overrules and _is_about_flooding(doubt))]
-    known = {finding.reason for finding in (*doubts, *result.rejections, *result.losses)}
+    known = {doubt.reason for doubt in doubts}
+    known.update(rejection.reason for rejection in result.rejections)
+    known.update(loss.reason for loss in result.losses)
     unused = {str(need) for need in listed.needs.changes if need not in needs}
     given = {member.name for member in (*old.given, *new.given)}
     cluster_file = cluster_file_name(old, new)

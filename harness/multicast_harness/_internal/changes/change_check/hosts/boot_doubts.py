@@ -140,12 +140,13 @@ def _unknown_hooks(site: Site) -> dict[tuple[str, int], _Hook]:
                 reach = reach_of(
                     each for each in commands if not each.drops and each.subject is not Subject.ROUTE
                 )
-                place = _place(file, line.number)
+                place = file_line(file, line.number)
                 unknown[place] = _Hook(file, reach, any(map(may_stop_multicast, commands)), is_ineffective)
     return unknown
 
 
-def _place(file: InputFile, number: int) -> tuple[str, int]:
+def file_line(file: InputFile, number: int) -> tuple[str, int]:
+    """Return the name and the line of the user's file, given a line of a host's combined network files."""
     member = file.member
     return member.locate(number) if isinstance(member, NetworkFiles) else (member.name, number)
 
@@ -233,7 +234,7 @@ class _UntestedFiles:
             tested = {text for _, text in _unconfirmed_hooks(before)}
             for number, text in _unconfirmed_hooks(after):
                 if text not in tested and (self._is_repair or self._hosts_with_new_traffic):
-                    name, line = _place(after, number)
+                    name, line = file_line(after, number)
                     yield BootDoubt(file=name, line=line, reason=_UNCONFIRMED)
 
     def _reach(self, file: InputFile, node: str) -> Reach:

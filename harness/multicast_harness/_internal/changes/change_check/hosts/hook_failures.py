@@ -1,4 +1,4 @@
-"""Report the hooks that run only if an earlier hook of their stanza succeeds.
+"""Report the hooks and interfaces that depend on the success of a hook in their stanza.
 
 The original ifupdown abandons a stanza at its first failing hook (``execute_options`` in execute.c).
 ifupdown2 logs a warning, and runs the remaining hooks (addons/usercmds.py).
@@ -9,19 +9,19 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.site.devices import Device, EvaluatedHook
 from multicast_harness._internal.site.host_settings.tools import Tool
 from multicast_harness._internal.site.scripts.kernel_commands import Subject
 from ..line_diff import BootDoubt
+from .boot_doubts import file_line
 from .proxmox_inputs import Finding
 
 _LINK_LAYER = frozenset({Subject.LINK, Subject.VLAN, Subject.MDB})
 
 
 def skippable_hooks(old: Device, new: Device, file: InputFile) -> Iterator[Finding]:
-    """Yield a finding for each hook of ``new`` that ifupdown may skip. ``file`` contains ``new``."""
+    """Yield a finding for each part of ``new`` that ifupdown may skip. ``file`` contains ``new``."""
     # A file that has not been applied yet is no evidence of the installed tool.
     may_abort = Tool.IFUPDOWN in (*old.tooling.candidates, *new.tooling.candidates)
     if not may_abort and not old.tooling.is_guessed:
@@ -47,6 +47,11 @@ def skippable_hooks(old: Device, new: Device, file: InputFile) -> Iterator[Findi
     for line, earlier_line in (assumed | doubted).items():
         doubt = _doubt(file, line, earlier_line)
         yield doubt if line in doubted else doubt.out_of_scope(code)
+    for hook in new.hooks:
+        if hook.phase == "pre-up" and hook.may_fail and _identity(hook) not in proven:
+            name, line = file_line(file, hook.line)
+            reason = f'the original ifupdown leaves {hook.stanza} down if this hook fails; append "|| true"'
+            yield code.assumption(file=name, line=line, reason=reason)
 
 
 def _dependencies(device: Device) -> Iterator[tuple[EvaluatedHook, EvaluatedHook]]:
@@ -81,10 +86,8 @@ def _identity(hook: EvaluatedHook) -> Hashable:
 
 
 def _doubt(file: InputFile, line: int, earlier_line: int) -> BootDoubt:
-    name = file.member.name
-    if isinstance(file.member, NetworkFiles):
-        name, line = file.member.locate(line)
-        _, earlier_line = file.member.locate(earlier_line)
+    name, line = file_line(file, line)
+    _, earlier_line = file_line(file, earlier_line)
     reason = (
         f"the original ifupdown skips this hook if the hook in line {earlier_line} fails; "
         'append "|| true" to that line'

@@ -72,6 +72,8 @@ class HookOrder:
             return True
         if command.subject is Subject.ROUTE:  # The route may exist, or its gateway may be unreachable.
             return True
+        if command.subject is Subject.ADDRESS and command.action == "add":  # The address may exist.
+            return True
         if not command.interface:
             return False
         declared = [link.name for link in self.host.links.values() if link.is_declared]
