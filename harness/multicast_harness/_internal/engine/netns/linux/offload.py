@@ -1,4 +1,4 @@
-"""Disable checksum offload on an interface with the ethtool ioctl (linux/ethtool.h).
+"""Disable the offloads of interfaces. Checksum offload is set with the ethtool ioctl (linux/ethtool.h).
 
 A veth leaves the UDP checksum to be completed when the frame leaves the kernel. A userspace switch does not
 complete it, so the receiver drops the datagram as corrupt (measured with Open vSwitch 3.1). A receiver
@@ -11,12 +11,34 @@ import array
 import fcntl
 import socket
 import struct
+from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager
 
+from multicast_harness._internal.plan.types.model import PlanHost
 from .error_hints import SystemCallError
+from .interfaces import send_single_segments
 
 _SIOCETHTOOL = 0x8946
 _ETHTOOL_STXCSUM = 0x17
 _IFREQ = struct.Struct("16sP16x")
+
+
+def disable_offload(
+    hosts: Iterable[PlanHost],
+    enter: Callable[[str], AbstractContextManager[object]],
+    *,
+    checksums: bool,
+    segmentation: bool,
+) -> None:
+    """Disable the selected offloads on the adapters of hosts. ``enter`` enters the namespace of a host."""
+    if not checksums and not segmentation:
+        return
+    for host in hosts:
+        with enter(host.name):
+            if checksums:
+                compute_checksums(host.interface)
+            if segmentation:
+                send_single_segments(host.interface)
 
 
 def compute_checksums(interface: str) -> None:

@@ -43,9 +43,8 @@ from ..links.relay import Relay
 from ..links.veth_wiring import VethWiring
 from ..links.wiring import MakeWiring
 from ..linux.address_setup import wait_for_ipv6_addresses
-from ..linux.interfaces import send_single_segments
 from ..linux.namespaces import inside, nsenter_commands
-from ..linux.offload import compute_checksums
+from ..linux.offload import disable_offload
 from ..linux.sockets import announce, index_of
 from ..recording.clock import Clock
 from ..switches.bond import BondDriver
@@ -191,13 +190,8 @@ class Devices:
     def _disable_offload(self, hosts: Iterable[PlanHost]) -> None:
         """Make hosts send complete frames for Open vSwitch, real switches and user programs."""
         has_daemon = any(isinstance(driver, OpenVSwitch) for driver in self._switches.values())
-        for host in hosts:
-            if has_daemon or self._external:
-                with self.enter_host(host.name):
-                    compute_checksums(host.interface)
-            if self.runs_user_programs:
-                with self.enter_host(host.name):
-                    send_single_segments(host.interface)
+        checksums = has_daemon or bool(self._external)
+        disable_offload(hosts, self.enter_host, checksums=checksums, segmentation=self.runs_user_programs)
 
     @property
     def relay(self) -> Relay | None:
