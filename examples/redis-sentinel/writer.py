@@ -27,11 +27,17 @@ def find_master(sentinels):
     return next((address for address in votes if votes.count(address) > len(sentinels) / 2), None)
 
 
-for number in itertools.count():
-    time.sleep(1)
-    try:
-        master = find_master(sys.argv[1:])
-        if master and call(master, 6379, f"SADD numbers {number}", 1) == [":1"]:
-            print("acknowledged", number)
-    except OSError as error:
-        print(f"write {number}: {error}")
+def main():
+    """Write until the program is stopped."""
+    for number in itertools.count():
+        time.sleep(1)
+        try:
+            master = find_master(sys.argv[1:])
+            if master and call(master, 6379, f"SADD numbers {number}", 1) == [":1"]:
+                print("acknowledged", number)
+        except OSError as error:
+            print(f"write {number}: {error}")
+
+
+if __name__ == "__main__":
+    main()

@@ -12,6 +12,7 @@ from itertools import permutations
 from ..assumptions import Assumption, AssumptionCode, AssumptionKind
 from ..net.protocols.firewall.frames import udp_packet
 from ..net.protocols.firewall.packet import State
+from ..net.protocols.totem.packing import DOWNLIST_BYTES
 from ..scenario.cluster_config.audit import audit
 from ..scenario.cluster_config.cmap import literal_address
 from ..scenario.cluster_config.gaps import SECOND_LINK, Audit, Gap, quote
@@ -51,6 +52,10 @@ _FIXED_SCOPE = (
 _REJECTED_PROBES = (
     "the firewall on {host} rejects large packets, and the installed kronosnet takes a link down whenever it "
     "receives the ICMP error"
+)
+_LARGER_PACKETS = (
+    "corosync's packets are assumed to stay below the network's limit of {limit} bytes, but netmtu permits "
+    "larger ones, and each process group enlarges the packet that synchronises a new ring"
 )
 _PING_BYTES, _HOPS = 108, 64
 _SHARED_SOCKET = (
@@ -171,6 +176,22 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
     for host in dict.fromkeys(_hosts_that_reject_probes(tool, plan)):
         reason = _REJECTED_PROBES.format(host=host)
         yield _unless_installed(common.at_key("transport", reason, AssumptionCode.FIREWALL_RULE), tool)
+    if limits := _untested_size_limits(tool, plan):
+        yield common.at_key("netmtu", _LARGER_PACKETS.format(limit=min(limits)))
+
+
+def _untested_size_limits(tool: PlanCorosync, plan: Plan) -> list[int]:
+    """Return the size limits below ``netmtu`` that neither the messages nor a new ring would exceed."""
+    largest = max(DOWNLIST_BYTES, tool.size)
+    if tool.transport is Transport.KNET or tool.net_mtu <= largest:  # kronosnet probes the path MTU
+        return []
+    limits: set[int] = set()
+    for switch in plan.switches_ever:
+        limits.update(port.mtu for port in switch.ports)
+    for end in plan.impaired_ever:
+        limits.update(impairment.larger_than or 0 for impairment in end.impairments)
+    permitted = min(tool.net_mtu, max(plan.host(name).mtu for name in tool.hosts))
+    return [limit for limit in limits if largest < limit < permitted]
 
 
 def _hosts_that_reject_probes(tool: PlanCorosync, plan: Plan) -> Iterator[str]:

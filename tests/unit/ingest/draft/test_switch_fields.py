@@ -186,7 +186,7 @@ NOT_DRAFTED = {
             ("vlan_filters", "rule_sources", "rejected", "other_routes"), "only the needs use it"
         ),
         **dict.fromkeys(("monitors_mlag_peer", "routing", "scopes"), "only check-change uses it"),
-        "ineffective_hooks": "only hosts have hooks",
+        **dict.fromkeys(("hooks", "ineffective_hooks"), "only hosts have hooks"),
         "stack_members": "a stack is one switch",
         "management": "tested with the selection of the VLAN",
         "lines": "label",

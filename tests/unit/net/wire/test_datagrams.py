@@ -6,6 +6,7 @@ from itertools import permutations
 import pytest
 from multicast_harness._internal.net.wire import ipv4
 from multicast_harness._internal.net.wire.datagrams import DatagramAssembler
+from scapy.layers.inet6 import UDP, IPv6, IPv6ExtHdrDestOpt, IPv6ExtHdrHopByHop, PadN
 
 
 def fragment(offset, length, *, has_more):
@@ -38,3 +39,10 @@ def test_fragments_at_different_places_are_not_combined():
 def test_truncated_headers_are_ignored():
     packet = fragment(0, 100, has_more=False)
     assert not any(DatagramAssembler().add(packet[:length], "eth0") for length in range(len(packet)))
+
+
+def test_ipv6_extension_headers_are_skipped():
+    options = IPv6ExtHdrHopByHop() / IPv6ExtHdrDestOpt(options=[PadN(optdata=bytes(12))])
+    packet = IPv6(src="fd00::1", dst="ff15::1") / options / UDP(dport=5000) / bytes(100)
+    datagram = DatagramAssembler().add(bytes(packet), "eth0")
+    assert (datagram.protocol, datagram.port, datagram.size) == (17, 5000, 100)

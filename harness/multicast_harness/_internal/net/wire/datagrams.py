@@ -56,6 +56,9 @@ def parse_fragment(packet: bytes) -> Fragment | None:
             _, length, protocol, ttl, source, target = ipv6.HEADER.unpack_from(packet)
             start, end = ipv6.HEADER.size, ipv6.HEADER.size + length
             flags = number = 0
+            while protocol in ipv6.EXTENSION_HEADERS:
+                protocol = packet[start]
+                start += 8 * (packet[start + 1] + 1)
             if protocol == ipv6.PROTOCOL_FRAGMENT:
                 protocol, flags, number = _FRAGMENT_HEADER.unpack_from(packet, start)
                 start += _FRAGMENT_HEADER.size

@@ -21,6 +21,8 @@ MIN_MTU = 1280
 """The minimum MTU of an IPv6 link (RFC 8200 section 5)."""
 
 _HOP_BY_HOP, _ROUTING, _DESTINATION_OPTIONS = 0, 43, 60
+EXTENSION_HEADERS = frozenset({_HOP_BY_HOP, _ROUTING, _DESTINATION_OPTIONS})
+"""The headers that begin with the number of the next header and with their own length."""
 _PAD_1, _PAD_N, _ROUTER_ALERT = 0, 1, 5
 _ALERT_MLD = bytes([_ROUTER_ALERT, 2, 0, 0])
 _PAD_2 = bytes([_PAD_N, 0])

@@ -14,8 +14,8 @@ from multicast_harness._internal.net.wire.ipv6 import PROTOCOL_ICMPV6
 from multicast_harness._internal.net.wire.pim import PROTOCOL_PIM
 
 MAX_FLOWS = 4096
-_CONTROL_PROTOCOLS = frozenset({0, PROTOCOL_IGMP, PROTOCOL_ICMPV6, PROTOCOL_PIM})
-"""The protocols that are not counted. MLD starts with a hop-by-hop header, whose number is 0."""
+_CONTROL_PROTOCOLS = frozenset({PROTOCOL_IGMP, PROTOCOL_ICMPV6, PROTOCOL_PIM})
+"""The protocols that are not counted."""
 _GAP_FACTOR = 1.5
 """A gap ends a flow's record if it is this many times as long as the previous gap."""
 _MIN_GAP_NS = 2e8
