@@ -74,7 +74,9 @@ def test_missing_commit_fails(tmp_path):
 )
 def test_valid_rule_passes_as_saved_or_pasted(tmp_path, template, rule, prompt, save):
     report = check(tmp_path, save(prompt + template % ""), save(prompt + template % rule))
-    assert (report.status, lines_not_loaded(report)) == ("passed", [])
+    # A file without a prompt may be installed as it is, and the tools reject the mark and the line endings.
+    is_assumed = save is not str and not prompt
+    assert (report.status, bool(lines_not_loaded(report))) == ("passed", is_assumed)
 
 
 @pytest.mark.parametrize(
