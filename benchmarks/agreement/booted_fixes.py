@@ -60,11 +60,12 @@ def _measurement(variation: Variation) -> dict[str, object]:
             "traffic": {"ring": {"corosync": "all", "tool": "system", "messages": "0.2/s"}},
             "expect": [{**whole, "since": "20s", "at": "300s", "longest_pause": "15s"}],
         }
-    end = "300s" if variation.old.queries else "900s"
+    # Queriers on the nodes can lose a group for only a few seconds, which a sparse stream would miss.
+    end, rate = ("300s", "0.1/s") if variation.old.queries else ("900s", "2/s")
     # A stream is much cheaper than corosync.
     check = "sleep 15; corosync-quorumtool; status=$?; sleep 2; systemctl stop corosync; exit $status"
     return {
-        "traffic": {"feed": {"group": "239.192.0.21", "port": 5405, "rate": "0.1/s"}},
+        "traffic": {"feed": {"group": "239.192.0.21", "port": 5405, "rate": rate}},
         "programs": {"quorum": {"run": ["sh", "-c", check]}},
         "expect": [
             {"exits": "quorum", "until": "45s"},
