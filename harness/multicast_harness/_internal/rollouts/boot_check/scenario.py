@@ -6,6 +6,7 @@ import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import count
 from typing import NamedTuple
 
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
@@ -25,7 +26,7 @@ from multicast_harness._internal.testing.trial import duration
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.steps import RolloutStep, perform
 from ..rehearsal.multicast_timers import MulticastTimers
-from ..rehearsal.network import RehearsalNetwork, uses_multicast
+from ..rehearsal.network import RehearsalNetwork, placeholder_address, uses_multicast
 from ..rehearsal.probes import NeedProbes
 from ..rehearsal.scenario import CLUSTER, RehearsalScenario
 from ..rehearsal.schedule import Slot, new_ring_s
@@ -124,12 +125,15 @@ class BootScenario:
         start = Slot(transition=perform(self.old, RolloutStep(text="")), at_s=0, check_s=1)
         replica = RehearsalScenario([start], self.network, fences=False, is_virtual=False).sections
         linux_states: Section = {}
+        addresses = map(placeholder_address, count(len(self.network.cards)))
         for name, node in replica["network"]["nodes"].items():
             if name in self.disks:
                 del node["linux"]
                 for card in self._other_cards(name):
                     replica["network"]["switches"][_SPARE] = stand_in_switch([DEFAULT_VLAN])
-                    node["nics"][card] = OneLine(on=_SPARE, vlan=DEFAULT_VLAN, port="down")
+                    node["nics"][card] = OneLine(
+                        on=_SPARE, vlan=DEFAULT_VLAN, port="down", address=next(addresses)
+                    )
                 node["init"] = OneLine(files=[f"{folder}/common", f"{folder}/hosts/{name}"])
             else:
                 linux_states |= {block: replica["linux_states"][block] for block in node["linux"]["state"]}

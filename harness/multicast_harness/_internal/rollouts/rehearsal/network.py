@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Network
-from itertools import islice
 from typing import Any
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -43,6 +42,11 @@ def uses_multicast(state: SiteState) -> bool:
     """Return whether the corosync.conf of any node specifies a transport that needs multicast."""
     configs = (*state.files.values(), *state.running.values())
     return any(config.transport.needs_multicast for config in configs)
+
+
+def placeholder_address(index: int) -> str:
+    """Return the address and prefix length that the scenario gives to the card with an index."""
+    return f"{_PLACEHOLDERS[index + 1]}/{_PLACEHOLDERS.prefixlen}"
 
 
 class RehearsalNetwork:
@@ -110,11 +114,10 @@ class RehearsalNetwork:
     def _nodes(self, network: SiteNetwork) -> Section:
         """Return the hosts with their cards. Each card has a placeholder address."""
         nodes: Section = {host: {"nics": {}} for host in self.hosts}
-        addresses = islice(_PLACEHOLDERS.hosts(), len(self.cards))
-        for card, address in zip(self.cards, addresses, strict=True):
+        for index, card in enumerate(self.cards):
             peer = self._peers.get(card)
             far_end = network.ports[card] if peer is None else _interface(peer)
-            nic = OneLine(on=far_end, address=f"{address}/{_PLACEHOLDERS.prefixlen}")
+            nic = OneLine(on=far_end, address=placeholder_address(index))
             nodes[card.host]["nics"][card.name] = nic
         return nodes
 
