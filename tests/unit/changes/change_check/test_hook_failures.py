@@ -52,8 +52,20 @@ def test_tuning_that_is_inserted_before_an_old_fix_is_a_doubt(check_hosts):
     assert findings(check_hosts(interfaces(FIX), interfaces(TUNING, FIX))) == ["doubt"]
 
 
-def test_unchanged_order_is_an_assumption(check_hosts):
-    assert findings(check_hosts(interfaces(TUNING, FIX), interfaces(TUNING, FIX))) == ["host-setting"]
+@pytest.mark.parametrize("hook", [FIX, ROUTE, "up ip address add 10.9.0.11/24 dev br0"])
+def test_unchanged_order_is_an_assumption(check_hosts, hook):
+    text = interfaces(TUNING, hook)
+
+    assert findings(check_hosts(text, text)) == ["host-setting"]
+
+
+def test_unchanged_routes_of_a_stanza_share_one_assumption(check_hosts):
+    text = interfaces(*(f"up ip route add 10.7.{subnet}.0/24 via 10.0.0.2" for subnet in range(20)))
+
+    report = check_hosts(text, text)
+
+    assert [entry.line for entry in report.limits if entry.code == "host-setting"] == [SECOND_HOOK_LINE]
+    assert report.status == "passed"
 
 
 @pytest.mark.parametrize(("options", "expected"), [({}, ["usual-tool"]), ({"network_tool": "ifupdown2"}, [])])

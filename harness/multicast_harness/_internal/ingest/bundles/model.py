@@ -70,6 +70,10 @@ class Member:
         """Return the time at which the content was collected, or None if it is unknown."""
         return self.snapshot.collected_at if self.snapshot else None
 
+    def locate(self, line: int) -> tuple[str, int]:
+        """Return the user's file that contains a line of the text, and the line's number in that file."""
+        return self.name, line
+
     def with_text(self, text: str) -> Member:
         """Return a copy of this input file with different content."""
         data = text.encode(errors="replace")

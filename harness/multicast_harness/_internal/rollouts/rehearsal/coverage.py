@@ -19,7 +19,7 @@ from multicast_harness._internal.changes.needs.cluster_versions import has_redun
 from multicast_harness._internal.changes.needs.crossings import traced_routes
 from multicast_harness._internal.changes.needs.evidence import has_settled_hooks
 from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
+from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.cluster_inputs import cluster_differences
 from multicast_harness._internal.ingest.configs.base.line_rules import Impact
 from multicast_harness._internal.ingest.configs.linux.cluster import clause_key
@@ -133,19 +133,15 @@ def _host_lines(sites: Sequence[Site], old: SiteState, new: SiteState) -> Iterat
             yield _cited_place(change, inputs)
 
 
-def _cited_place(change: SettingChange, inputs: Mapping[str, object]) -> Place:
+def _cited_place(change: SettingChange, inputs: Mapping[str, Member]) -> Place:
     """Return the file and the line that a finding about a changed line cites."""
     file, line_number = change.setting.file, change.setting.line.number
-    parsed_input = inputs.get(file)
-    # Several files that are parsed as one text share a numbering, but a finding cites the real file.
-    if isinstance(parsed_input, NetworkFiles):
-        return parsed_input.locate(line_number)
-    return file, line_number
+    return inputs[file].locate(line_number) if file in inputs else (file, line_number)
 
 
-def _inputs_by_source(sites: Sequence[Site]) -> dict[str, object]:
+def _inputs_by_source(sites: Sequence[Site]) -> dict[str, Member]:
     """Return the input from which each configuration was parsed, by the name of the configuration."""
-    members: dict[str, object] = {}
+    members: dict[str, Member] = {}
     for site in sites:
         for file in site.files:
             for configuration in file.configurations:

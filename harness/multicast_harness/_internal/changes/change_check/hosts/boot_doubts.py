@@ -15,7 +15,6 @@ from typing import NamedTuple
 from multicast_harness._internal.changes.needs.crossings import ProvenPaths
 from multicast_harness._internal.changes.needs.evidence import is_same_host
 from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.file_keys import file_key
@@ -140,15 +139,9 @@ def _unknown_hooks(site: Site) -> dict[tuple[str, int], _Hook]:
                 reach = reach_of(
                     each for each in commands if not each.drops and each.subject is not Subject.ROUTE
                 )
-                place = file_line(file, line.number)
+                place = file.member.locate(line.number)
                 unknown[place] = _Hook(file, reach, any(map(may_stop_multicast, commands)), is_ineffective)
     return unknown
-
-
-def file_line(file: InputFile, number: int) -> tuple[str, int]:
-    """Return the name and the line of the user's file, given a line of a host's combined network files."""
-    member = file.member
-    return member.locate(number) if isinstance(member, NetworkFiles) else (member.name, number)
 
 
 def _unconfirmed_hooks(file: InputFile) -> Iterator[tuple[int, str]]:
@@ -234,7 +227,7 @@ class _UntestedFiles:
             tested = {text for _, text in _unconfirmed_hooks(before)}
             for number, text in _unconfirmed_hooks(after):
                 if text not in tested and (self._is_repair or self._hosts_with_new_traffic):
-                    name, line = file_line(after, number)
+                    name, line = after.member.locate(number)
                     yield BootDoubt(file=name, line=line, reason=_UNCONFIRMED)
 
     def _reach(self, file: InputFile, node: str) -> Reach:

@@ -349,9 +349,8 @@ class _HostChange:
         """Classify a changed line that the state does not reflect, by the parser's rule for that line."""
         finding = change.unverified("this value is not understood" if change.setting.is_used else "")
         version = self._old if change.kind == "removed" else self._new
-        if isinstance(version.member, NetworkFiles):
-            file, line = version.member.locate(finding.line)
-            finding = replace(finding, file=file, line=line)
+        file, line = version.member.locate(finding.line)
+        finding = replace(finding, file=file, line=line)
 
         rule = self._rule(change)
         if rule is not None:
@@ -413,9 +412,7 @@ class _HostChange:
 
     def _unverified_line(self, line: Line, reason: str) -> Unverified:
         """Report a line of the new configuration at its place in the user's files."""
-        file, number = str(self._new.path), line.number
-        if isinstance(self._new.member, NetworkFiles):
-            file, number = self._new.member.locate(line.number)
+        file, number = self._new.member.locate(line.number)
         text = quote(redacted_lines(self._pair.new.ledger).get(line.number, line.text))
         return Unverified(file=file, line=number, text=text, reason=reason)
 

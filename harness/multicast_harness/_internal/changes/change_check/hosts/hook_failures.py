@@ -14,7 +14,6 @@ from multicast_harness._internal.site.devices import Device, EvaluatedHook
 from multicast_harness._internal.site.host_settings.tools import Tool
 from multicast_harness._internal.site.scripts.kernel_commands import Subject
 from ..line_diff import BootDoubt
-from .boot_doubts import file_line
 from .proxmox_inputs import Finding
 
 _LINK_LAYER = frozenset({Subject.LINK, Subject.VLAN, Subject.MDB})
@@ -31,6 +30,7 @@ def skippable_hooks(old: Device, new: Device, file: InputFile) -> Iterator[Findi
     proven = {_identity(hook) for hook in old.hooks if hook.phase == "pre-up"}
     doubted: dict[int, int] = {}
     assumed: dict[int, int] = {}
+    first_in_stanza: dict[str, tuple[int, int]] = {}
     for earlier, hook in _dependencies(new):
         is_failing = earlier.line in new.ineffective_hooks
         if _identity(earlier) in proven and not is_failing:
@@ -42,14 +42,16 @@ def skippable_hooks(old: Device, new: Device, file: InputFile) -> Iterator[Findi
             doubted.setdefault(hook.line, earlier.line)
         elif is_new or is_serious:
             assumed.setdefault(hook.line, earlier.line)
+        else:  # One assumption covers the unchanged routes of a stanza, which can have thousands.
+            first_in_stanza.setdefault(hook.stanza, (hook.line, earlier.line))
 
     code = AssumptionCode.HOST_SETTING if may_abort else AssumptionCode.USUAL_TOOL
-    for line, earlier_line in (assumed | doubted).items():
+    for line, earlier_line in (dict(first_in_stanza.values()) | assumed | doubted).items():
         doubt = _doubt(file, line, earlier_line)
         yield doubt if line in doubted else doubt.out_of_scope(code)
     for hook in new.hooks:
         if hook.phase == "pre-up" and hook.may_fail and _identity(hook) not in proven:
-            name, line = file_line(file, hook.line)
+            name, line = file.member.locate(hook.line)
             reason = f'the original ifupdown leaves {hook.stanza} down if this hook fails; append "|| true"'
             yield code.assumption(file=name, line=line, reason=reason)
 
@@ -86,10 +88,10 @@ def _identity(hook: EvaluatedHook) -> Hashable:
 
 
 def _doubt(file: InputFile, line: int, earlier_line: int) -> BootDoubt:
-    name, line = file_line(file, line)
-    _, earlier_line = file_line(file, earlier_line)
+    name, line = file.member.locate(line)
+    _, earlier_line = file.member.locate(earlier_line)
     reason = (
-        f"the original ifupdown skips this hook if the hook in line {earlier_line} fails; "
+        f"the original ifupdown skips this hook and the later ones if the hook in line {earlier_line} fails; "
         'append "|| true" to that line'
     )
     return BootDoubt(file=name, line=line, reason=reason, needs_input=True)
