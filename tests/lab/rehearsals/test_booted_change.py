@@ -11,6 +11,10 @@ from support.scenarios.booted_sites import write_site
 
 pytestmark = [pytest.mark.lab, pytest.mark.slow, pytest.mark.xdist_group("booted")]
 QUORUM_DEVICE = "device {\nmodel: net\nvotes: 1\nnet {\nhost: 10.0.0.9\n}\n}\n"
+SIDE_EFFECTS = """\
+sysctl -w net.ipv4.ip_default_ttl=2
+ip neighbour add 10.0.0.77 lladdr 02:00:00:00:00:77 dev vmbr0
+"""
 
 
 def test_fix_in_rc_local_needs_a_reboot_and_is_undone_by_a_reload(tmp_path):
@@ -21,12 +25,15 @@ def test_fix_in_rc_local_needs_a_reboot_and_is_undone_by_a_reload(tmp_path):
     removed = {"etc/network/if-up.d/block": "#!/bin/sh\niptables -t raw -A PREROUTING -p tcp -j DROP\n"}
     old = write_cluster(tmp_path / "old", removed)
     new = write_cluster(tmp_path / "new", {"etc/rc.local": FIX, "usr/local/sbin/unused": FIX})
+    (new / "n2/etc/rc.local").write_text(FIX + SIDE_EFFECTS)
     for file in tmp_path.glob("*/*/etc/corosync/corosync.conf"):
         file.write_text(file.read_text().replace("quorum {\n", f"quorum {{\n{QUORUM_DEVICE}"))
 
-    result = rehearse(old, new, boot=True, allow_programs=True)
+    result = rehearse(old, new, boot=True, allow_programs=True, accept=["host-setting"])
 
     assert result.exit_code is ExitCode.PASSED, result.verdict
+    accepted = result.as_data()["end_state"]["accepted"]
+    assert [doubt["code"] for doubt in accepted] == ["host-setting"] * len(SIDE_EFFECTS.splitlines())
     boot = result.as_data()["end_state"]["boot"]
     assert {"quorum", "qdevice", "ssh"} <= boot["faults"]["old"].keys()
     assert boot["faults"]["rebooted"] == {}

@@ -29,12 +29,26 @@ from support.scenarios.system_image import SYSTEM_IMAGE
 
 FIXED = {"etc/rc.local": FIX}
 ROUTE = f"{scripts.ROUTE}default via 10.0.0.254"
+FORWARDING = "/proc/sys/net/ipv4/ip_forward"
 BOOT = {"boot": True, "allow_programs": True}
 OPEN = CLOSED.replace("COMMIT", "-A INPUT -p udp -j ACCEPT\n-A INPUT -p igmp -j ACCEPT\nCOMMIT")
 ADDRESSES = """\
 2: eth0: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc noqueue state UP group default
     link/ether 02:00:00:00:00:0{0} brd ff:ff:ff:ff:ff:ff promiscuity 0
     inet 10.0.0.{0}/24 scope global eth0
+"""
+BRIDGES = """\
+2: eth0: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc noqueue master vmbr0 state UP group default
+    link/ether 02:00:00:00:00:0{0} brd ff:ff:ff:ff:ff:ff promiscuity 1
+3: eth1: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc noqueue master vmbr1 state UP group default
+    link/ether 02:00:00:00:01:0{0} brd ff:ff:ff:ff:ff:ff promiscuity 1
+4: vmbr0: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc noqueue state UP group default
+    link/ether 02:00:00:00:00:0{0} brd ff:ff:ff:ff:ff:ff promiscuity 0
+    bridge stp_state 0 vlan_filtering 0 mcast_snooping 1 mcast_membership_interval CLUSTER
+    inet 10.0.0.{0}/24 scope global vmbr0
+5: vmbr1: <BROADCAST,MULTICAST,UP,LOWER_UP> mtu 1500 qdisc noqueue state UP group default
+    link/ether 02:00:00:00:01:0{0} brd ff:ff:ff:ff:ff:ff promiscuity 0
+    bridge stp_state 0 vlan_filtering 0 mcast_snooping 1 mcast_membership_interval GUESTS
 """
 
 
@@ -48,6 +62,8 @@ class FakeLab:
     gained: tuple = ()
     rules: str = OPEN
     route: str = ""
+    sysctls: tuple = ("", "")
+    links: tuple = (ADDRESSES, ADDRESSES)
     scenario: BootScenario | None = None
 
 
@@ -71,8 +87,10 @@ def lab(monkeypatch, tmp_path):
 
         def output(self, host, stage, command):
             rules, route = (CLOSED, "") if stage is BootStage.OLD else (fake.rules, fake.route)
+            version = 0 if stage is BootStage.OLD else 1
             outputs = {
-                "ip -d address show": ADDRESSES.format(host[-1]),
+                scripts.SYSCTL: fake.sysctls[version],
+                "ip -d address show": fake.links[version].format(host[-1]),
                 "ip route show table all": f"10.0.0.0/24 dev eth0 proto kernel scope link\n{route}\n",
                 "iptables-nft-save": rules,
             }
@@ -148,6 +166,9 @@ def test_fault_after_the_reboot_fails(tmp_path, lab, function, measured):
         ({}, {"lost": (scripts.DENIES,)}, "host-setting"),
         ({}, {"gained": (scripts.PENDING + "sleep 1",)}, "host-setting"),
         ({}, {"lost": (ROUTE,)}, "host-setting"),
+        ({}, {"gained": (scripts.STATIC + "neighbour 10.0.0.254",)}, "host-setting"),
+        ({}, {"sysctls": (f"{FORWARDING}:1", f"{FORWARDING}:0")}, "host-setting"),
+        ({"etc/rc.local": FIX + "sysctl -w net.core.rmem_max=1 2>/dev/null || true\n"}, {}, "boot-setting"),
         ({RULES: CLOSED.replace("-p tcp ", "")}, {"broken": (BootStage.RELOADED,)}, "unknown-effect"),
         ({"etc/pve/firewall/cluster.fw": "[OPTIONS]\nenable: 1\npolicy_in: ACCEPT\n"}, {}, "image"),
         ({"etc/ferm/ferm.conf": "chain INPUT policy DROP;\n", "etc/rc.local": None}, {}, "image"),
@@ -183,6 +204,45 @@ def test_state_that_a_script_leaves_is_evaluated(tmp_path, lab, listed, status):
     vars(lab).update(listed)
     report = check_change(*write(tmp_path), **BOOT)
     assert report.status == status, report.verdict
+
+
+def bridges(cluster=26000, guests=26000):
+    return BRIDGES.replace("CLUSTER", str(cluster)).replace("GUESTS", str(guests))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("transport", "bridge", "status"),
+    [("udp", "cluster", "passed"), ("udp", "guests", "unverified"), ("udpu", "cluster", "unverified")],
+)
+def test_multicast_option_is_tested_only_by_multicast_on_its_bridge(tmp_path, lab, transport, bridge, status):
+    lab.links = bridges(), bridges(**{bridge: 20000})
+    old = write_cluster(tmp_path / "old", {}, transport=transport)
+    report = check_change(old, write_cluster(tmp_path / "new", FIXED, transport=transport), **BOOT)
+    assert report.status == status, report.verdict
+
+
+@pytest.mark.slow
+def test_sysctl_without_a_known_risk_is_named_in_one_assumption(tmp_path, lab):
+    lab.sysctls = f"{FORWARDING}:0", f"{FORWARDING}:1"
+    report = check_change(*write(tmp_path), **BOOT)
+    assert report.exit_code is ExitCode.PASSED
+    codes = [entry.code for entry in report.limits if "net.ipv4.ip_forward=1" in entry.reason]
+    assert codes == [AssumptionCode.CLUSTER_TRAFFIC_ONLY]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lab")
+def test_hosts_with_many_cards_can_be_booted(tmp_path):
+    folders = write(tmp_path)
+    for number in (1, 2):
+        stanzas = "iface eth9 inet manual\n"
+        for card in range(1, 6):
+            stanzas += f"auto eth{card}\niface eth{card} inet static\n address 10.0.{card}.{number}/24\n"
+        for folder in folders:
+            file = folder / f"n{number}/etc/network/interfaces"
+            file.write_text(file.read_text() + stanzas)
+    assert check_change(*folders, **BOOT).as_data()["boot"]["is_conclusive"]
 
 
 @pytest.mark.slow

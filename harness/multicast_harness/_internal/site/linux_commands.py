@@ -41,6 +41,7 @@ _LINK_TYPE = re.compile(
     r"|macsec|macvlan|sit|veth|vlan|vti6?|vxlan|wireguard|xfrm"
 )
 
+_SWAPPED_SEPARATORS = str.maketrans("./", "/.")
 _NAMESPACE_SYSCTL = re.compile(
     r"net/(?:(?:ipv4|ipv6|bridge|netfilter|mpls|mptcp|sctp|unix)/.+|core/(?:somaxconn|txrehash|xfrm_\w+))"
 )
@@ -180,7 +181,12 @@ def check_command(command: LinuxCommand) -> None:
 
 def sysctl_path(key: str) -> str:
     """Return a setting's path below /proc/sys. In the dotted form, a slash stands for a dot (sysctl.d(5))."""
-    return key if key.startswith("net/") else key.translate(str.maketrans("./", "/."))
+    return key if key.startswith("net/") else key.translate(_SWAPPED_SEPARATORS)
+
+
+def sysctl_key(path: str) -> str:
+    """Return the dotted name of the setting at a path below /proc/sys."""
+    return path.translate(_SWAPPED_SEPARATORS)
 
 
 def is_namespace_sysctl(key: str) -> bool:

@@ -8,7 +8,6 @@ from dataclasses import replace
 from multicast_harness._internal.analysis.observations.boots import BootErrorKind
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.changes.change_check.blame import Culprit
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
 from multicast_harness._internal.changes.change_check.comparison import NetworkComparison
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootResult, BootStage
@@ -27,15 +26,14 @@ from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.secrets.files import is_hook
 from multicast_harness._internal.site.scripts.boot_software import is_in_known_folder
 from ..rehearsal.coverage import without_applied
-from ..rehearsal.host_links import host_table
 from ..rehearsal.network import uses_multicast
 from ..rehearsal.token_limits import PACED_TOKEN
-from . import scripts
+from .failures import boot_failure
 from .gaps import is_limit_of_lab
 from .listed_state import with_listed_state
 from .measurement import BootMeasurement
+from .side_effects import state_findings, sysctl_assumptions
 
-BOOT_ERROR_TITLE = "Boot error"
 _UNEVALUATED = (
     AssumptionCode.FILE_NOT_READ,
     AssumptionCode.FIREWALL_INPUT,
@@ -76,7 +74,7 @@ def with_measurements(
     unverified = [
         doubt for doubt in result.unverified if doubt not in settled and doubt.reason not in outdated
     ]
-    findings = [*_error_findings(measurement), *_state_findings(measurement), *_reload_doubts(measurement)]
+    findings = [*_error_findings(measurement), *state_findings(measurement), *_reload_doubts(measurement)]
     rejections = [finding for finding in findings if isinstance(finding, Rejection)]
     unverified += [finding for finding in findings if isinstance(finding, Unverified)]
     if summary.unmodelled and uses_multicast(scenario.new) and not scenario.new.switches:
@@ -186,19 +184,6 @@ def _revise_need(change: NeedChange, measurement: BootMeasurement, *, overrules:
     return NeedChange(before=before, after=after) if is_replaced else change
 
 
-def _rejection(measurement: BootMeasurement, host: str, reason: str) -> Rejection:
-    """Return a failure for which the changed files of a host are responsible."""
-    disks = measurement.scenario.disks[host]
-    culprits = []
-    for path, file in disks.changed.items():
-        if file.name:
-            change = "changed" if path in disks.old else "added"
-            culprits.append(
-                Culprit(file=file.name, line=0, change=change if path in disks.new else "removed")
-            )
-    return Rejection(title=BOOT_ERROR_TITLE, reason=reason, responsible=tuple(culprits), consequence=reason)
-
-
 def _error_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverified]:
     errors = measurement.errors(BootStage.REBOOTED)
     incomplete = {(error.host, error.unit) for error in errors if is_limit_of_lab(error)}
@@ -206,7 +191,7 @@ def _error_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unveri
         if (error.host, error.unit) in incomplete or error.kind == BootErrorKind.SETTING:
             continue  # These are gaps, which the user has accepted.
         if measurement.is_new(error):
-            yield _rejection(measurement, error.host, f"after the reboot, {error.describe()}")
+            yield boot_failure(measurement, error.host, f"after the reboot, {error.describe()}")
         else:
             reason = f"with the old and the new files, {error.describe()}"
             yield Unverified(
@@ -227,50 +212,6 @@ def _reload_doubts(measurement: BootMeasurement) -> Iterator[Downtime]:
             )
 
 
-def _state_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverified]:
-    """Yield the harm that no need shows: a lost firewall, a new rate limit, and lost addresses or routes."""
-    scenario = measurement.scenario
-    for host in scenario.disks:
-        before, after = (measurement.listing(host, stage) for stage in (BootStage.OLD, BootStage.REBOOTED))
-        lost = before - after
-        saved = scenario.new.firewalls.get(host)
-        has_saved_rules = saved is not None and any(table.rules for table in saved.tables)
-        problems = [f"has lost its {line}" for line in _unexplained(sorted(lost), host, measurement)]
-        has_lost_ipv4 = scripts.HAS_RULES in lost and (scripts.DENIES in lost or has_saved_rules)
-        lost_ipv6 = lost & {scripts.IPV6 + scripts.HAS_RULES, scripts.IPV6 + scripts.DENIES}
-        if has_lost_ipv4 or len(lost_ipv6) == 2:
-            yield _rejection(
-                measurement, host, f"after the reboot, the firewall of {host} is no longer loaded"
-            )
-        elif scripts.DENIES in lost:
-            problems.append("no longer drops the packets that its firewall does not list")
-        elif lost_ipv6 and scripts.HAS_RULES not in lost:
-            problems.append("has lost the rules or the policy of its IPv6 firewall")
-        if any(line.startswith(scripts.PENDING) for line in after - before):
-            problems.append("has a sleeping script or a timer that may act after the measurement")
-        if any(line.startswith(scripts.RATE_LIMIT) for line in after - before):
-            problems.append("has a new rate limit, which the light load of the lab does not test")
-        for problem in problems:
-            yield Unverified(
-                file="", reason=f"after the reboot, {host} {problem}", code=AssumptionCode.HOST_SETTING
-            )
-
-
-def _unexplained(lost: Sequence[str], host: str, measurement: BootMeasurement) -> Iterator[str]:
-    """Yield the lost lines about routes and interfaces, except for the changes that the model evaluates."""
-    scenario = measurement.scenario
-    old, new = (host_table(state.hosts[host], ()) for state in (scenario.old, scenario.new))
-    for line in lost:
-        if line.startswith(scripts.ROUTE) and old.routes == new.routes:
-            yield line
-        elif line.startswith(scripts.INTERFACE):
-            before, after = (table.links.get(line.split()[1]) for table in (old, new))
-            if before is None or (
-                after and (before.master, before.addresses) == (after.master, after.addresses)
-            ):
-                yield line
-
-
 def _assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
     yield AssumptionCode.CLUSTER_TRAFFIC_ONLY.assumption(
         file=SOURCE,
@@ -281,6 +222,7 @@ def _assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
         reason="the image and a stand-in for corosync's key replace the files that the input lacks",
     )
     yield PACED_TOKEN
+    yield from sysctl_assumptions(measurement)
     yield from measurement.scenario.network.assumptions
     for entry in Selector(measurement.history).defaults_of_run():
         if entry.code is AssumptionCode.PROFILE_VALUE:

@@ -20,7 +20,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.scripts import boot_software
-from multicast_harness._internal.site.scripts.boot_files import optional_programs
+from multicast_harness._internal.site.scripts.boot_files import hardware_settings, optional_programs
 from multicast_harness._internal.site.scripts.boot_limits import find_limits
 from multicast_harness._internal.site_options import MULTICAST_WORKS
 from ..procedures.ordering.assessments import assessment_of
@@ -115,6 +115,13 @@ def _file_gaps(path: str, file: DiskFile, old: DiskFile | None) -> Iterator[Unve
         yield _gap(file.name, "a secret or a command has been removed from this file")
     if file.is_executable and not file.has_mode:
         yield _gap(file.name, "the input does not show whether this script is executable")
+    if file != old:
+        existing = (
+            hardware_settings(path, old.text) if old and old.is_executable == file.is_executable else {}
+        )
+        for command, setting in hardware_settings(path, file.text).items():
+            if command not in existing:
+                yield _gap(file.name, f"a lab cannot apply {setting}")
     lines = file.text.split("\n")
     old_lines = old.text.split("\n") if old else []
     for number, reason in find_limits(path, file.text):

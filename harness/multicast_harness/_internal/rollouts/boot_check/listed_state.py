@@ -5,12 +5,14 @@ This finds the effects of a script that no probe measures, such as a lost bond m
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
+from itertools import product
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.check_result import CheckResult
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
+from multicast_harness._internal.changes.change_check.hosts.addressing import parse_interface_address
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
 from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, EndangeredNeed, Unverified
 from multicast_harness._internal.changes.change_check.needs_check import (
@@ -21,6 +23,7 @@ from multicast_harness._internal.changes.change_check.needs_check import (
 )
 from multicast_harness._internal.changes.needs.catalogue import MEMBERSHIPS
 from multicast_harness._internal.changes.needs.delivery import Health
+from multicast_harness._internal.changes.needs.state import SiteState, link_addresses
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.ingest.bundles import Inputs, Member, MemberKind, Snapshot
 from multicast_harness._internal.ingest.bundles.content import from_bytes
@@ -28,9 +31,13 @@ from multicast_harness._internal.ingest.draft.evidence import Evidence, HostRule
 from multicast_harness._internal.ingest.draft.firewall.rule_texts import listing_of
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.load import Site, site_of
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.attachments import FrameTracer
+from multicast_harness._internal.site.devices import Device
 from multicast_harness._internal.site.firewall import IP_TOOLS, Table
 from multicast_harness._internal.site.scripts.boot_files import affects_only_multicast
 from multicast_harness._internal.site.scripts.kernel_commands import parse_shell_line
+from ..rehearsal.network import uses_multicast
 from . import scripts
 from .measurement import BootMeasurement
 
@@ -58,11 +65,12 @@ def with_listed_state(
     given = {member.name for member in (*old.given, *new.given)}
     cluster_file = cluster_file_name(old, new)
     unloaded = _unloaded_filters(old, new)
+    tested = _multicast_interfaces((old, new), measurement.scenario.new)
     for doubt in listed.unverified:
         if doubt.file in unloaded:  # This drops no traffic, and a lost firewall has a separate check.
             continue
         is_repeated = doubt.file in given and bool(doubt.line or doubt.reason in known)
-        if not (is_repeated or doubt.reason in unused or _is_measured(doubt, cluster_file)):
+        if not (is_repeated or doubt.reason in unused or _is_measured(doubt, cluster_file, tested)):
             doubts.append(doubt)
     return replace(
         result,
@@ -90,12 +98,38 @@ def _is_about_flooding(doubt: Unverified) -> bool:
     return isinstance(doubt, EndangeredNeed) and doubt.code is AssumptionCode.PROFILE_VALUE
 
 
-def _is_measured(doubt: Unverified, cluster_file: str) -> bool:
-    """Return whether a doubt is about a limit of the simulation of corosync, which has run in the lab."""
+def _multicast_interfaces(sites: Sequence[Site], state: SiteState) -> set[tuple[str, str]]:
+    """Return the file and the name of each interface whose multicast options the cluster has tested."""
+    if not uses_multicast(state):
+        return set()
+    addresses: list[Address] = []
+    for node in state.files:
+        addresses += filter(None, link_addresses(state.resolved_file(node), node).values())
+    tested: set[tuple[str, str]] = set()
+    for site in sites:
+        for configuration in site.devices:
+            layers = _layers_in_subnet(configuration.device, addresses)
+            tested.update((configuration.ledger.source, name) for name in layers)
+    return tested
+
+
+def _layers_in_subnet(device: Device, addresses: Sequence[Address]) -> Iterator[str]:
+    """Yield the interfaces that share a subnet with any of some addresses, and the interfaces below them."""
+    tracer = FrameTracer(device, set())
+    for name, interface in device.network.interfaces.items():
+        own = filter(None, map(parse_interface_address, interface.addresses or ()))
+        if any(address in assigned.network for assigned, address in product(own, addresses)):
+            for attachment in tracer.from_host(name):
+                yield from attachment.layers
+
+
+def _is_measured(doubt: Unverified, cluster_file: str, tested: Collection[tuple[str, str]]) -> bool:
+    """Return whether the lab's corosync settles a doubt. ``tested`` holds its multicast interfaces."""
     if isinstance(doubt, BootDoubt) or doubt.is_model_limit:
         return True
     if doubt.line:
-        return any(map(affects_only_multicast, parse_shell_line(doubt.text)))
+        commands = filter(affects_only_multicast, parse_shell_line(doubt.text))
+        return any(command.network or (doubt.file, command.interface) in tested for command in commands)
     return doubt == Unverified(file=cluster_file, reason=doubt.reason)  # It has no code and no remedy.
 
 

@@ -98,6 +98,19 @@ class BootMeasurement:
         lines = (line.partition(":") for line in self._inspection(host, stage))
         return "".join(f"{text}\n" for prefix, _, text in lines if prefix == command)
 
+    def sysctls(self, host: str, stage: BootStage) -> dict[str, str]:
+        """Return the network sysctls in a host's ``listing``, by their paths below /proc/sys."""
+        values = {}
+        for line in self.output(host, stage, scripts.SYSCTL).splitlines():
+            path, _, value = line.removeprefix("/proc/sys/").partition(":")
+            values[path] = " ".join(value.split())
+        return values
+
+    def addressed_interfaces(self, host: str, stage: BootStage) -> set[str]:
+        """Return the interfaces that have a global address in a host's ``listing``."""
+        rows = (line.split() for line in self.listing(host, stage) if line.startswith(scripts.INTERFACE))
+        return {name for _, name, attribute, *_ in rows if attribute == "address"}
+
     def _inspection(self, host: str, stage: BootStage) -> list[str]:
         for execution in self.history.programs.executions:
             started = execution.started

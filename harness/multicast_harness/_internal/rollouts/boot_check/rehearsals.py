@@ -13,7 +13,7 @@ from ..rehearsal.end_state import describe_failure
 from ..rehearsal.result import Rehearsal
 from ..rehearsal.runbook import Runbook
 from ..rehearsal.workflow import RehearsalRequest
-from .findings import BOOT_ERROR_TITLE
+from .failures import BootFailure
 
 
 def is_booted_repair(request: RehearsalRequest) -> bool:
@@ -32,7 +32,7 @@ def with_boot(rehearsal: Rehearsal, request: RehearsalRequest) -> Rehearsal:
     end_state, boot = rehearsal.end_state, rehearsal.end_state.result.boot
     if boot is None or not boot.is_conclusive:
         return rehearsal
-    has_boot_error = any(rejection.title == BOOT_ERROR_TITLE for rejection in end_state.result.rejections)
+    has_boot_error = any(isinstance(rejection, BootFailure) for rejection in end_state.result.rejections)
     if has_boot_error or QUORUM in boot.faults[BootStage.REBOOTED]:
         rehearsal = replace(rehearsal, doubts=())  # The failure does not depend on the replica.
     values = {field.name: getattr(rehearsal, field.name) for field in fields(rehearsal)}

@@ -14,6 +14,10 @@ IPV6 = "IPv6 "
 """The prefix of the two lines above for the IPv6 rules."""
 RATE_LIMIT, READ, INTERFACE, ROUTE, PENDING = "limit ", "read ", "interface ", "route ", "pending "
 """The prefixes of the other lines that ``INSPECT`` prints."""
+STATIC = "static "
+"""The prefix of the neighbour and FDB entries that bind an address to a host or a port."""
+SYSCTL = "sysctl"
+"""Precedes the network sysctls, like a command of ``LISTINGS``. Secret keys are omitted."""
 LISTINGS = (
     *("ip -d address show", "ip route show table all", "ip -6 route show", "ip rule show"),
     *("bridge -compressvlans vlan show", "nft -s list ruleset"),
@@ -68,7 +72,10 @@ ip -o link show up | sed -nE 's/^[0-9]+: ([^:@]+).* (master [^ ]+).*/{INTERFACE}
 ip -br link show up | sed -E 's/^([^@ ]+).*/{INTERFACE}\\1 up/'
 ip -o address show scope global | awk '{{ print "{INTERFACE}" $2, "address", $4 }}'
 {{ ip route; ip -6 route; }} | awk '$2 == "via" {{ print "{ROUTE}" $1, $2, $3 }}'
+ip neigh show nud permanent | awk '{{ print "{STATIC}neighbour", $1, "at", $5 }}'
+bridge fdb show | awk '/ static/ {{ print "{STATIC}FDB entry", $1, "on", $3 }}'
 xargs -r -d '\\n' stat -c '%X %n' < {FOLDER}/watched 2> /dev/null | sed -n 's/^[1-9][0-9]* /{READ}/p'
+grep -rsx '[-0-9,[:blank:]]*' --exclude='*_key' /proc/sys/net | sed 's/^/{SYSCTL}:/'
 for command in {shlex.join(LISTINGS)}; do
     $command 2> /dev/null | sed "{_WITH_CARRIER}; s/^/$command:/"
 done

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 from enum import IntEnum, auto
 
+from ..linux_commands import is_namespace_sysctl, sysctl_key
 from .kernel_commands import KernelCommand, Subject, parse_shell_line
 from .shell_lines import QUIET, without_comment
 
@@ -36,7 +37,12 @@ _HIDDEN_FILTER = re.compile(
 """Matches a multicast option in any syntax, and a variable that stands for a firewall tool."""
 _PROGRAM_TEST = re.compile(r"(?:\b(?:command -v|which)|(?:\[|\btest)(?: !)? -x) +\"?([\w/.-]+)")
 _PROGRAM_NAME = re.compile(r"(?!(?:cd|command|eval|hash|read|source|type|ulimit|unset|wait)$)[a-z/][\w/.-]*")
-_HOOK_PHASE = re.compile(r"^\s*(?:pre-|post-)?(?:up|down)\s")
+_MODULE_COMMAND = re.compile(
+    r"^[^#\n]*(?:\brmmod |\bmodprobe (?!(?:-q )?(?:8021q|bonding|bridge)\b[^=\n]*$)|> ?/sys/module/).*",
+    re.MULTILINE,
+)
+"""Matches a line that changes a module, unless it only loads one that the kernel would load on demand."""
+_HOOK_PHASE = re.compile(r"^[ \t]*(?:pre-|post-)?(?:up|down)[ \t]", re.MULTILINE)
 
 
 class Reach(IntEnum):
@@ -75,6 +81,23 @@ def optional_programs(path: str, text: str) -> set[str]:
             programs.update(each.target for each in commands if each.subject is Subject.UNKNOWN)
     functions = re.findall(r"(\w+) ?\(\)", text)
     return set(filter(_PROGRAM_NAME.fullmatch, programs.difference(functions)))
+
+
+def hardware_settings(path: str, text: str) -> dict[str, str]:
+    """Return the commands of a file that configure a card or the whole kernel, with the name of each setting.
+
+    A lab cannot apply these commands, and the file may discard their errors.
+    """
+    settings = {}
+    for command in list_commands(path, _HOOK_PHASE.sub("", text)):
+        is_assignment = command.subject is Subject.SYSCTL and bool(command.settings)
+        if is_assignment and "$" not in command.target and not is_namespace_sysctl(command.target):
+            settings[str(command)] = sysctl_key(command.target)
+        elif command.argv[0] == "ethtool" and len(command.argv) > 3:
+            settings[str(command)] = f"ethtool {command.argv[1]}"
+    for command_line in _MODULE_COMMAND.findall(text):
+        settings[command_line.strip()] = "a change to the kernel's modules"
+    return settings
 
 
 def reach_of_file(path: str, text: str) -> Reach:

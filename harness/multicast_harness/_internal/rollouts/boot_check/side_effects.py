@@ -1,0 +1,96 @@
+"""Compare the two boots of each host, and report the differences that no probe tests."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
+from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
+from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.rejections import Rejection
+from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.site.host_settings.sysctl_changes import SysctlChange, compare_sysctls
+from multicast_harness._internal.text import abbreviate
+from ..rehearsal.host_links import host_table
+from . import scripts
+from .failures import boot_failure
+from .measurement import BootMeasurement
+
+_BOOTS = BootStage.OLD, BootStage.REBOOTED
+_MAX_NAMED = 5
+
+
+def state_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverified]:
+    """Yield the harm that no need shows, such as a lost firewall, address or route, or a new rate limit."""
+    scenario = measurement.scenario
+    for host in scenario.disks:
+        before, after = (measurement.listing(host, stage) for stage in _BOOTS)
+        lost = before - after
+        saved = scenario.new.firewalls.get(host)
+        has_saved_rules = saved is not None and any(table.rules for table in saved.tables)
+        problems = [f"has lost its {line}" for line in _unexplained(sorted(lost), host, measurement)]
+        has_lost_ipv4 = scripts.HAS_RULES in lost and (scripts.DENIES in lost or has_saved_rules)
+        lost_ipv6 = lost & {scripts.IPV6 + scripts.HAS_RULES, scripts.IPV6 + scripts.DENIES}
+        if has_lost_ipv4 or len(lost_ipv6) == 2:
+            yield boot_failure(
+                measurement, host, f"after the reboot, the firewall of {host} is no longer loaded"
+            )
+        elif scripts.DENIES in lost:
+            problems.append("no longer drops the packets that its firewall does not list")
+        elif lost_ipv6 and scripts.HAS_RULES not in lost:
+            problems.append("has lost the rules or the policy of its IPv6 firewall")
+        if any(line.startswith(scripts.PENDING) for line in after - before):
+            problems.append("has a sleeping script or a timer that may act after the measurement")
+        if any(line.startswith(scripts.RATE_LIMIT) for line in after - before):
+            problems.append("has a new rate limit, which the light load of the lab does not test")
+        if entries := sorted(line for line in after - before if line.startswith(scripts.STATIC)):
+            problems.append(f"has a new {entries[0]}, but the lab has other hardware addresses")
+        problems += _sysctl_problems(measurement, host)
+        for problem in problems:
+            yield Unverified(
+                file="", reason=f"after the reboot, {host} {problem}", code=AssumptionCode.HOST_SETTING
+            )
+
+
+def _unexplained(lost: Sequence[str], host: str, measurement: BootMeasurement) -> Iterator[str]:
+    """Yield the lost lines about routes and interfaces, except for the changes that the model evaluates."""
+    scenario = measurement.scenario
+    old, new = (host_table(state.hosts[host], ()) for state in (scenario.old, scenario.new))
+    for line in lost:
+        if line.startswith(scripts.ROUTE) and old.routes == new.routes:
+            yield line
+        elif line.startswith(scripts.INTERFACE):
+            before, after = (table.links.get(line.split()[1]) for table in (old, new))
+            if before is None or (
+                after and (before.master, before.addresses) == (after.master, after.addresses)
+            ):
+                yield line
+
+
+def _sysctl_changes(measurement: BootMeasurement, host: str) -> list[SysctlChange]:
+    old, new = (measurement.sysctls(host, stage) for stage in _BOOTS)
+    return compare_sysctls(old, new, measurement.addressed_interfaces(host, BootStage.REBOOTED))
+
+
+def _sysctl_problems(measurement: BootMeasurement, host: str) -> list[str]:
+    """Describe one change for each risk, because a global sysctl also changes those of the interfaces."""
+    problems: dict[str, str] = {}
+    for change in _sysctl_changes(measurement, host):
+        if change.risk:
+            problems.setdefault(change.risk, f"has {change}, so {change.risk}")
+    return list(problems.values())
+
+
+def sysctl_assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
+    """Yield the changed sysctls that have no known risk. Hosts with the same changes share an assumption."""
+    hosts_by_changes: dict[tuple[str, ...], list[str]] = {}
+    for host in measurement.scenario.disks:
+        changes = tuple(str(change) for change in _sysctl_changes(measurement, host) if not change.risk)
+        if changes:
+            hosts_by_changes.setdefault(changes, []).append(host)
+    for changes, hosts in hosts_by_changes.items():
+        reason = (
+            f"only the cluster's traffic has tested {abbreviate(changes, _MAX_NAMED)} "
+            f"on {abbreviate(hosts, _MAX_NAMED)}"
+        )
+        yield AssumptionCode.CLUSTER_TRAFFIC_ONLY.assumption(file=SOURCE, reason=reason)
