@@ -86,6 +86,8 @@ def _why_unsupported(host: Host, name: str) -> str:
     interface = host.tracer.interfaces[name]
     if interface.kind not in _SUPPORTED:
         return f"has the type {interface.kind}"
+    if interface.kind == "vlan" and not interface.parent:
+        return "is a VLAN interface without a parent"
     bond = host.device.lags.get(name)
     if bond is not None and not _has_known_mode(bond, is_ovs_bond=interface.is_ovs_bond):
         return "has an unknown bonding mode"

@@ -126,7 +126,7 @@ class _TableBuilder:
             return
         interface = self._host.interface(name)
         link = ReplicaLink(mtu=interface.mtu, addresses=interface.addresses, flags=interface.flags)
-        if interface.kind == "vlan":
+        if interface.kind == "vlan" and interface.parent:
             link = self._as_vlan(link, interface.parent, interface.vlan)
         elif interface.kind == OVS_INTERNAL or name in self._ovs_bridges:
             # The userspace datapath has no internal ports, so a veth pair takes the place of each.
