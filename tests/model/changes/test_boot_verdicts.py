@@ -21,6 +21,7 @@ from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.rollouts.boot_check import gaps, scripts, workflow
 from multicast_harness._internal.rollouts.boot_check.measurement import BootMeasurement
 from multicast_harness._internal.rollouts.boot_check.scenario import BootScenario
+from multicast_harness._internal.rollouts.rehearsal.coverage import obstacles
 from multicast_harness._internal.rollouts.rehearsal.page import format_page
 
 from support.changes.booted_changes import CLOSED, FIX, RULES, write_cluster
@@ -30,6 +31,9 @@ from support.scenarios.system_image import SYSTEM_IMAGE
 FIXED = {"etc/rc.local": FIX}
 ROUTE = f"{scripts.ROUTE}default via 10.0.0.254"
 FORWARDING = "/proc/sys/net/ipv4/ip_forward"
+NETPLAN = "etc/netplan/spare.yaml"
+KEYFILE = "etc/NetworkManager/system-connections/spare.nmconnection"
+PROFILE = "[connection]\nid=spare\ntype=ethernet\ninterface-name=eth7\n[ipv4]\nmethod=disabled\n"
 BOOT = {"boot": True, "allow_programs": True}
 OPEN = CLOSED.replace("COMMIT", "-A INPUT -p udp -j ACCEPT\n-A INPUT -p igmp -j ACCEPT\nCOMMIT")
 ADDRESSES = """\
@@ -62,6 +66,7 @@ class FakeLab:
     gained: tuple = ()
     rules: str = OPEN
     route: str = ""
+    unit: str = "rc-local.service"
     sysctls: tuple = ("", "")
     links: tuple = (ADDRESSES, ADDRESSES)
     scenario: BootScenario | None = None
@@ -103,7 +108,7 @@ def lab(monkeypatch, tmp_path):
         fake.scenario, folder = scenario, tmp_path / "lab"
         write_output_folder(folder, {name: file.as_output() for name, _, file in scenario.files()}, option="")
         errors = [
-            BootError(at_s=0, host="n1", boot=boot, kind="hook", unit="rc-local.service", messages=(message,))
+            BootError(at_s=0, host="n1", boot=boot, kind="hook", unit=fake.unit, messages=(message,))
             for boot, message in fake.errors.items()
         ]
         return Measurement(scenario, History(errors, plan_of(scenario.sections(str(folder)))))
@@ -175,6 +180,7 @@ def test_fault_after_the_reboot_fails(tmp_path, lab, function, measured):
         ({"etc/rc.local": FIX + "smcroute -d 2>/dev/null || true\n"}, {}, "image"),
         ({"etc/rc.local": FIX + "[ -x /usr/sbin/smcroute ] || exit 0\n"}, {}, "image"),
         ({"etc/rc.local": FIX + "login <hidden>\n"}, {}, "boot-setting"),
+        ({NETPLAN: "network:\n  ethernets:\n    eth7: {match: {driver: ixgbe}}\n"}, {}, "boot-setting"),
         ({"etc/modprobe.d/bond.conf": "options bonding mode=0\n"}, {}, "boot-setting"),
         ({"etc/systemd/system/late.timer": "[Timer]\nOnBootSec=1h\n"}, {}, "boot-setting"),
         ({"etc/corosync/corosync.conf": corosync_conf(2, "crypto_hash: sha256")}, {}, "boot-setting"),
@@ -323,3 +329,63 @@ def test_link_that_only_new_has_must_come_up(tmp_path, lab):
     )
     assert check_change(old, new, **BOOT).exit_code is ExitCode.FAILED
     assert lab.scenario.changes_links
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("files", "packages"),
+    [
+        ({NETPLAN: "network:\n  version: 2\n"}, {"netplan.io"}),
+        ({NETPLAN: "network:\n  renderer: NetworkManager\n"}, {"netplan.io", "network-manager"}),
+        ({KEYFILE: PROFILE}, {"network-manager"}),
+    ],
+)
+def test_network_files_imply_their_packages(tmp_path, lab, files, packages):
+    check_change(*write(tmp_path, files), **BOOT)
+    assert set(lab.scenario.image.packages).difference(SYSTEM_IMAGE["packages"]) == packages
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lab")
+def test_profile_that_loses_its_private_mode_is_unverified(tmp_path):
+    old = write_cluster(tmp_path / "old", {KEYFILE: PROFILE})
+    new = write_cluster(tmp_path / "new", {KEYFILE: PROFILE} | FIXED)
+    (old / "n1" / KEYFILE).chmod(0o600)
+    doubts = check_change(old, new, **BOOT).unverified
+    assert [doubt.file for doubt in doubts if doubt.code == "boot-setting"] == [f"{new}/n1/{KEYFILE}"]
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lab")
+def test_unchanged_rules_of_another_distribution_must_be_read(tmp_path):
+    files = {RULES: None, "etc/sysconfig/iptables": CLOSED}
+    old, new = write_cluster(tmp_path / "old", files), write_cluster(tmp_path / "new", files | FIXED)
+    report = check_change(old, new, **BOOT)
+    assert report.exit_code is ExitCode.UNVERIFIED
+    assert AssumptionCode.IMAGE in {doubt.code for doubt in report.unverified}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("message", "status"),
+    [
+        ("corosync: totemsrp.c:2880: orf_token_rtr: Assertion `range < 16384' failed.", "unverified"),
+        ("parser error: /etc/corosync/corosync.conf:7: Missing closing brace", "failed"),
+    ],
+)
+def test_only_a_defect_of_corosync_excuses_its_failed_start(tmp_path, lab, message, status):
+    lab.unit, lab.errors, lab.broken = "corosync.service", {2: message}, tuple(BootStage)
+    assert check_change(*write(tmp_path), **BOOT).status == status
+
+
+@pytest.mark.slow
+def test_vlan_without_a_parent_does_not_become_a_card_of_a_lab(tmp_path, lab):
+    old, new = write(tmp_path, {"etc/rc.local": None})
+    (new / "n1/etc/network/interfaces").unlink()
+    (new / "n1" / NETPLAN).parent.mkdir()
+    (new / "n1" / NETPLAN).write_text("network:\n  vlans:\n    eth0.50: {id: 50, addresses: [10.0.0.1/24]}\n")
+
+    assert check_change(old, new, **BOOT).as_data()["boot"]
+    assert {card.name for card in lab.scenario.network.cards} == {"eth0"}
+    assert [doubt.code for doubt in obstacles([lab.scenario.new], "")] == [AssumptionCode.NOT_SIMULATED]
+    assert rehearse(old, new, lab=False).exit_code in {ExitCode.FAILED, ExitCode.UNVERIFIED}

@@ -23,7 +23,7 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.site.host_files import HOSTS_FILE
 from multicast_harness._internal.site.names import match_device_name
-from multicast_harness._internal.site.scripts.boot_software import Software, needed_software
+from multicast_harness._internal.site.scripts.boot_software import KEYFILES, Software, needed_software
 from ..rehearsal.token_limits import idle_rotation_section
 
 SHARED_COROSYNC = "/etc/pve/corosync.conf"
@@ -56,6 +56,8 @@ class DiskFile:
     is_link: bool = False
     name: str = field(default="", compare=False)
     has_mode: bool = field(default=True, compare=False)
+    is_private: bool = field(default=False, compare=False)
+    """Whether the input shows that only the owner can access the file."""
 
     @property
     def text(self) -> str:
@@ -85,6 +87,10 @@ class HostDisks:
         """Return the files of both versions with their paths."""
         return [*self.old.items(), *self.new.items()]
 
+    def keyfiles(self) -> list[DiskFile]:
+        """Return the NetworkManager profiles of both versions."""
+        return [file for path, file in self.files() if path.startswith(KEYFILES)]
+
     def software(self) -> Iterator[tuple[Software, DiskFile]]:
         """Yield the software that either version needs, with the file that needs it."""
         for path, file in self.files():
@@ -103,6 +109,7 @@ def read_disks(sites: Sequence[Site], states: Sequence[SiteState]) -> dict[str, 
         disks[name] = HostDisks(old, new if _members(sites[1], states[1], name) else old | new)
         _add_corosync(disks[name], states, name)
         _enable_units(disks[name])
+        _restrict_keyfiles(disks[name])
     return disks
 
 
@@ -162,7 +169,10 @@ def _read_file(member: Member) -> DiskFile:
     with member.open() as stream:
         content = stream.read()
     is_executable = content.startswith(b"#!") if member.mode is None else bool(member.mode & 0o111)
-    return DiskFile(content, is_executable, name=member.name, has_mode=member.mode is not None)
+    is_private = member.mode is not None and not member.mode & 0o077
+    return DiskFile(
+        content, is_executable, name=member.name, has_mode=member.mode is not None, is_private=is_private
+    )
 
 
 def _add_corosync(disks: HostDisks, states: Sequence[SiteState], name: str) -> None:
@@ -200,3 +210,10 @@ def _enable_units(disks: HostDisks) -> None:
             unit = posixpath.basename(link)
             disk[f"{_UNITS}/{link}"] = DiskFile(f"/lib/systemd/system/{unit}".encode(), is_link=True)
             disks.implied_units.append(unit)
+
+
+def _restrict_keyfiles(disks: HostDisks) -> None:
+    """Give NetworkManager's profiles their required mode at boot, because Git does not preserve it."""
+    if disks.keyfiles():
+        for disk in (disks.old, disks.new):
+            disk["/etc/tmpfiles.d/mcast.conf"] = DiskFile(f"z {KEYFILES}* 0600\n".encode())

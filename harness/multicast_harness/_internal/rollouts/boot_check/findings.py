@@ -222,6 +222,10 @@ def _assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
         reason="the image and a stand-in for corosync's key replace the files that the input lacks",
     )
     yield PACED_TOKEN
+    for disks in measurement.scenario.disks.values():
+        if not all(file.is_private for file in disks.keyfiles()):
+            reason = "NetworkManager's profiles are assumed to have mode 0600 on the hosts"
+            yield AssumptionCode.HOST_SETTING.assumption(file=SOURCE, reason=reason)
     yield from sysctl_assumptions(measurement)
     yield from measurement.scenario.network.assumptions
     for entry in Selector(measurement.history).defaults_of_run():

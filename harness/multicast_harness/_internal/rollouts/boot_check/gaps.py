@@ -26,9 +26,11 @@ from multicast_harness._internal.site_options import MULTICAST_WORKS
 from ..procedures.ordering.assessments import assessment_of
 from .disks import DiskFile, HostDisks
 from .measurement import BootMeasurement
+from .scenario import START_S
 
 _OTHER_IMAGE = "add the missing program to the host's files, or use --image"
-_STARTS_PROGRAMS = ("/udev/", "/systemd/")
+_ALWAYS_DECISIVE = ("/udev/", "/systemd/", "/netplan/", "/NetworkManager/")
+"""The folders in which even an unchanged line can decide whether a program or an interface starts."""
 
 
 def obstacles(states: Sequence[SiteState], disks: Mapping[str, HostDisks]) -> Iterator[str]:
@@ -62,6 +64,7 @@ def input_gaps(
         needed |= _optional_programs(host)
         for path, file in host.new.items():
             yield from _file_gaps(path, file, host.old.get(path))
+        yield from _keyfile_gaps(host.keyfiles())
         firewall = state.firewalls.get(name)
         if firewall and firewall.tables and not any(file.path for file in firewall.originals):
             yield _gap(firewall.files[0][1], f"the input does not show which file loads the rules of {name}")
@@ -81,6 +84,14 @@ def input_gaps(
         yield Unverified(
             file=snapshot.name, reason=reason, code=AssumptionCode.REPLICA_INCOMPLETE, remedy=remedy
         )
+
+
+def _keyfile_gaps(keyfiles: Sequence[DiskFile]) -> Iterator[Unverified]:
+    """Yield the profiles with a wrong mode, if another profile shows that the input preserves modes."""
+    if any(file.is_private for file in keyfiles):
+        for file in keyfiles:
+            if not file.is_private:
+                yield _gap(file.name, "NetworkManager needs mode 0600, which this file has only in the lab")
 
 
 def _optional_programs(host: HostDisks) -> dict[str, str]:
@@ -125,7 +136,7 @@ def _file_gaps(path: str, file: DiskFile, old: DiskFile | None) -> Iterator[Unve
     lines = file.text.split("\n")
     old_lines = old.text.split("\n") if old else []
     for number, reason in find_limits(path, file.text):
-        if lines[number - 1] not in old_lines or any(folder in path for folder in _STARTS_PROGRAMS):
+        if lines[number - 1] not in old_lines or any(folder in path for folder in _ALWAYS_DECISIVE):
             yield _gap(file.name, reason, number)
 
 
@@ -143,19 +154,39 @@ def run_gaps(measurement: BootMeasurement, old_site: Site) -> Iterator[Unverifie
         if is_limit_of_lab(error):
             reason = f"the lab lacks a program, a key or a kernel feature: {error.describe()}"
             yield Unverified(file="", reason=reason, code=AssumptionCode.IMAGE, remedy=_OTHER_IMAGE)
+        elif _is_race_at_start(error, measurement):
+            reason = f"corosync has aborted while the nodes were starting: {error.describe()}"
+            remedy = "configure the network and the firewall before corosync starts, or use --image"
+            yield Unverified(file="", reason=reason, remedy=remedy)
     for host, disks in measurement.scenario.disks.items():
         if not measurement.is_complete(host):
             reason = f"{host} did not finish installing the change or rebooting"
             yield Unverified(file="", reason=reason, remedy="use --write-scenario, and run that scenario")
             continue
+        required = {*disks.changed, *_distribution_files(measurement.scenario.new, host)}
         for path in measurement.unread(host):
-            if path in disks.changed and not boot_software.is_in_known_folder(path):
+            if path in required and not boot_software.is_in_known_folder(path):
                 reason = f"no software in the image has read {path}"
                 name = disks.new[path].name
                 yield Unverified(file=name, reason=reason, code=AssumptionCode.IMAGE, remedy=_OTHER_IMAGE)
     for reason in _start_mismatches(measurement, old_site):
         remedy = "add the missing files of the hosts and switches to OLD"
         yield Unverified(file="", reason=reason, code=AssumptionCode.START_MISMATCH, remedy=remedy)
+
+
+def _is_race_at_start(error: BootError, measurement: BootMeasurement) -> bool:
+    """Return whether corosync has failed an assertion during the reboot, which all nodes begin at once."""
+    is_early = error.at_s < measurement.scenario.periods[BootStage.REBOOTED].start_s + START_S
+    has_aborted = any(map(boot_software.shows_failed_assertion, error.messages))
+    return error.unit == "corosync.service" and is_early and has_aborted
+
+
+def _distribution_files(state: SiteState, host: str) -> list[str]:
+    """Return the paths of a host's network and rule files that only some distributions read."""
+    files = list(state.hosts[host].files)
+    if firewall := state.firewalls.get(host):
+        files += firewall.originals
+    return [file.path for file in files if boot_software.is_distribution_specific(file.path)]
 
 
 def _start_mismatches(measurement: BootMeasurement, site: Site) -> Iterator[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import count
 from typing import NamedTuple
@@ -14,6 +14,7 @@ from multicast_harness._internal.changes.needs.catalogue import Need, NeedKind
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.image_sources import ImageSource
 from multicast_harness._internal.ingest.site_network.builder import stand_in_switch
+from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.replica.lab_corosync import with_image
 from multicast_harness._internal.replica.linux_states import Section, format_commands
 from multicast_harness._internal.replica.site_replica import DEFAULT_MEMBERSHIP_S
@@ -35,7 +36,7 @@ from . import scripts
 from .disks import DiskFile, HostDisks
 
 _SPARE = "unplugged"
-_START_S = 45
+START_S = 45
 """The time for a boot, including the forward delay of a switch port."""
 _WINDOW_S = 30
 _QUERY_CYCLE_S = 130
@@ -61,7 +62,7 @@ class BootScenario:
     ) -> None:
         self.old, self.new = states
         self.disks, self.image = disks, image
-        self.network = RehearsalNetwork(states)
+        self.network = RehearsalNetwork(states, omitted=set(_vlans(self.new, disks)))
         self.periods = self._schedule()
         self.probes = NeedProbes()
         for stage, period in self.periods.items():
@@ -94,7 +95,7 @@ class BootScenario:
         periods, start_s = {}, 0
         for stage in BootStage:
             state, is_decisive = self.state(stage), stage is BootStage.REBOOTED
-            settling_s = _START_S + new_ring_s(state)
+            settling_s = START_S + new_ring_s(state)
             if uses_multicast(state) or is_decisive:  # A script may start a querier that the model lacks.
                 settling_s += max(timers.settling_s(self.old, state), DEFAULT_MEMBERSHIP_S)
             window_s = max(_QUERY_CYCLE_S if is_decisive else _WINDOW_S, assessment_of(state).loss_cycle_s)
@@ -213,6 +214,14 @@ class BootScenario:
             yield OneLine(cluster=CLUSTER, at=at, links="up")
         for names in self.probes.names.get(period.check_s, {}).values():
             yield from (OneLine(connects=name, at=at) for name in names)
+
+
+def _vlans(state: SiteState, hosts: Iterable[str]) -> Iterator[Card]:
+    """Yield the VLAN interfaces, which the hosts create. The model takes one without a parent for a card."""
+    for host in hosts:
+        for name, interface in state.hosts[host].device.network.interfaces.items():
+            if interface.kind == "vlan":
+                yield Card(host, name)
 
 
 def _link_numbers(state: SiteState) -> set[int | None]:

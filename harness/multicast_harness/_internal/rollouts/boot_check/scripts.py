@@ -44,6 +44,11 @@ systemctl --no-block restart corosync || true
     if systemctl -q is-enabled $unit; then systemctl restart $unit; fi
 done
 if systemctl -q is-active systemd-networkd; then networkctl reload; fi
+if command -v netplan > /dev/null; then netplan apply; fi
+if systemctl -q is-active NetworkManager; then
+    systemd-tmpfiles --create --prefix=/etc/NetworkManager
+    nmcli connection reload; nmcli networking off; nmcli networking on
+fi
 if command -v ifreload > /dev/null; then ifreload -a; else systemctl try-restart networking; fi
 exit 0
 """,

@@ -69,7 +69,8 @@ def _unexplained(lost: Sequence[str], host: str, measurement: BootMeasurement) -
 
 def _sysctl_changes(measurement: BootMeasurement, host: str) -> list[SysctlChange]:
     old, new = (measurement.sysctls(host, stage) for stage in _BOOTS)
-    return compare_sysctls(old, new, measurement.addressed_interfaces(host, BootStage.REBOOTED))
+    before, after = (measurement.addressed_interfaces(host, stage) for stage in _BOOTS)
+    return compare_sysctls(old, new, before & after)
 
 
 def _sysctl_problems(measurement: BootMeasurement, host: str) -> list[str]:

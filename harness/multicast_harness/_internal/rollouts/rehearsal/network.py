@@ -6,7 +6,7 @@ used here, so an error in the needs cannot make a lab pass.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Network
 from typing import Any
@@ -52,17 +52,18 @@ def placeholder_address(index: int) -> str:
 class RehearsalNetwork:
     """The network section for each state of a rollout.
 
-    Every section has the same devices. A switch that a state lacks is powered off.
+    Every section has the same devices, and lacks the ``omitted`` cards. A switch that a state lacks is
+    powered off.
     """
 
-    def __init__(self, states: Sequence[SiteState]) -> None:
+    def __init__(self, states: Sequence[SiteState], omitted: Collection[Card] = ()) -> None:
         setting = states[0].setting
         self._switches = _earliest_switches(states)
         self._peers = setting.direct_cables
         self.cards: dict[Card, None] = {}
         """The cards that any state uses, as an ordered set."""
         for state in states:
-            self.cards |= dict.fromkeys(state.layout().uplinks)
+            self.cards |= dict.fromkeys(card for card in state.layout().uplinks if card not in omitted)
         self.hosts = list(dict.fromkeys(card.host for card in self.cards))
 
         self.vlans = setting.vlans

@@ -51,8 +51,8 @@ def compare_sysctls(
 ) -> list[SysctlChange]:
     """Return the changes, with the global sysctls first. The keys are paths below /proc/sys.
 
-    ``interfaces`` names the interfaces with an address. Network tools adjust the sysctls of the others, such
-    as bridge ports, so those changes have no risk.
+    ``interfaces`` names the interfaces that have an address in both versions. Network tools adjust the
+    sysctls of the others, such as bridge ports, so those changes have no risk.
     """
     changes = []
     for path in sorted(old.keys() & new.keys(), key=lambda path: (path.count("/"), path)):

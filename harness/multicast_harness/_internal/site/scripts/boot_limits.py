@@ -6,9 +6,11 @@ import re
 from collections.abc import Iterator
 
 from ..linux_commands import is_namespace_sysctl
+from .boot_software import KEYFILES
 
 _CONFIGURATION = r"/(?:etc|(?:usr/(?:local/)?)?lib)"
 _SYSCTL_FILE = re.compile(rf"/etc/sysctl\.conf|{_CONFIGURATION}/sysctl\.d/[^/]+\.conf")
+_OTHER_HARDWARE = "the adapters of a lab have other hardware addresses, paths and drivers"
 _LIMITS = (
     (
         rf"/etc/modules|{_CONFIGURATION}/(?:modules-load|modprobe)\.d/[^/]+\.conf",
@@ -29,8 +31,10 @@ _LIMITS = (
     (
         rf"{_CONFIGURATION}/systemd/network/.+",
         r"^(?:(?:Permanent)?MACAddress|Path|Driver|Virtualization)\s*=",
-        "the adapters of a lab have other hardware addresses, paths and drivers",
+        _OTHER_HARDWARE,
     ),
+    (r"/etc/netplan/.+", r"\b(?:macaddress|driver)\s*:", _OTHER_HARDWARE),
+    (f"{KEYFILES}.+", r"^(?:mac-address|driver|path)\s*=.", _OTHER_HARDWARE),
     (
         rf"{_CONFIGURATION}/systemd/system/.+",
         (

@@ -21,6 +21,9 @@ class Software:
     units: tuple[str, ...] = ()
 
 
+KEYFILES = "/etc/NetworkManager/system-connections/"
+"""The folder with NetworkManager's profiles. It ignores a profile that other users can access."""
+_NETPLAN = r"/etc/netplan/.+\.yaml"
 _SCRIPTS = r"/etc/(?:network/(?!ifupdown2/).+|rc\.local|systemd/system/.+|udev/.+)|/(?:usr/local|opt|root)/.+"
 _TOOLS = {"brctl": "bridge-utils", "ethtool": "ethtool", "ifconfig": "net-tools", "ipset": "ipset", "tc": ""}
 _SOFTWARE = (
@@ -46,8 +49,10 @@ _SOFTWARE = (
     Software(program="pve-firewall", paths=r".*cluster\.fw", text=r"enable:\s*[1-9]"),
     Software(program="firewalld", paths="/etc/firewalld/.+"),
     Software(program="shorewall", paths="/etc/shorewall6?/.+"),
-    Software(program="NetworkManager", paths="/etc/NetworkManager/system-connections/.+|.*/ifcfg-.+"),
-    Software(program="netplan", paths=r"/etc/netplan/.+\.yaml"),
+    Software(program="NetworkManager", paths=f"{KEYFILES}.+", package="network-manager"),
+    Software(program="NetworkManager", paths=".*/ifcfg-.+"),  # Debian's build does not read these files.
+    Software(program="netplan", paths=_NETPLAN, package="netplan.io"),
+    Software(program="NetworkManager", paths=_NETPLAN, text=r"\bNetworkManager\b", package="network-manager"),
     Software(program="ovs-vsctl", paths="/etc/network/interfaces.*", text=r"\bovs[_-]type\b"),
     Software(program="vtysh", paths=r"/etc/frr/frr\.conf"),
     Software(program="cron", paths="/etc/cron.+|/var/spool/cron/.+", text="@reboot"),
@@ -58,10 +63,11 @@ _SOFTWARE = (
 )
 _COMMENT = re.compile(r"(?:^|\s)#.*", re.MULTILINE)
 _KNOWN_FOLDERS = re.compile(
-    r"/etc/(?:(?:network|iptables|nftables(?:\.d)?|ufw|sysctl\.d|systemd|udev)/.+"
+    r"/etc/(?:(?:network|netplan|iptables|nftables(?:\.d)?|ufw|sysctl\.d|systemd|udev)/.+"
     r"|hosts|rc\.local|(?:sysctl|nftables)\.conf)|/(?:usr/local|opt|root)/.+"
 )
 _SCHEDULED = re.compile(r".*\.timer(?:\.d/.+)?|/etc/cron.+|/var/spool/cron/.+")
+_ASSERTION = re.compile(r"\.c:\d+: \w+: Assertion ")
 _MISSING = re.compile(
     r"[\w/]: (?:command )?not found|required file not found|bad interpreter: No such"
     r"|Failed to (?:locate executable|execute) \S+ No such file|returned 127\b"
@@ -88,9 +94,19 @@ def is_in_known_folder(path: str) -> bool:
     return _KNOWN_FOLDERS.fullmatch(path) is not None
 
 
+def is_distribution_specific(path: str) -> bool:
+    """Return whether a file is read by the units of Red Hat or SUSE, which other images lack."""
+    return path.startswith("/etc/sysconfig/")
+
+
 def is_scheduled(path: str) -> bool:
     """Return whether a file can start a job at any time after a boot."""
     return _SCHEDULED.fullmatch(path) is not None
+
+
+def shows_failed_assertion(message: str) -> bool:
+    """Return whether a C program has aborted because of a defect of its own."""
+    return _ASSERTION.search(message) is not None
 
 
 def shows_missing_software(message: str) -> bool:

@@ -93,6 +93,8 @@ def _lab_files() -> Iterator[NodeFile]:
     masked = (*(f"system/{unit}" for unit in _MASKED_UNITS), "system-generators/systemd-fstab-generator")
     for name in masked:
         yield NodeFile(f"/etc/systemd/{name}", stat.S_IFLNK, b"/dev/null")
+    # This rule would hide the lab's adapters from NetworkManager, because they are veths.
+    yield NodeFile("/etc/udev/rules.d/85-nm-unmanaged.rules", stat.S_IFLNK, b"/dev/null")
     for name, text in _DROP_INS.items():
         yield _text_file(f"/etc/systemd/{name}.d/zz-mcast.conf", text)
     if is_virtual_time():

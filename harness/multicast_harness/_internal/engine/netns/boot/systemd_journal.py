@@ -45,6 +45,7 @@ _FAILED_SCRIPT = re.compile(
 """An error that the preceding lines explain."""
 _HOOK_ERRORS = {
     "networking": re.compile(r"^(?:error|warning): "),
+    "NetworkManager": re.compile(r"failed to load connection|<warn> .* keyfile: |Activation: failed"),
     "systemd-sysctl": re.compile(r"Couldn't write|not an assignment"),
     "systemd-udevd": re.compile(r"failed with exit code|Failed to (?:write|execute)"),
     "systemd-networkd": re.compile(r"^[\w.-]+: (?:Failed$|Could not |.* could not be created)"),
