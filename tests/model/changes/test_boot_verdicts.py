@@ -389,3 +389,14 @@ def test_vlan_without_a_parent_does_not_become_a_card_of_a_lab(tmp_path, lab):
     assert {card.name for card in lab.scenario.network.cards} == {"eth0"}
     assert [doubt.code for doubt in obstacles([lab.scenario.new], "")] == [AssumptionCode.NOT_SIMULATED]
     assert rehearse(old, new, lab=False).exit_code in {ExitCode.FAILED, ExitCode.UNVERIFIED}
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("lab")
+def test_unchanged_hardware_setting_is_an_assumption(tmp_path):
+    script = "etc/network/if-up.d/speed"
+    files = {script: "#!/bin/sh\nethtool -s eth0 speed 100 2>/dev/null || true\n"}
+    old, new = write_cluster(tmp_path / "old", files), write_cluster(tmp_path / "new", files | FIXED)
+    report = check_change(old, new, **BOOT)
+    assert report.exit_code is ExitCode.PASSED
+    assert f"{new}/n1/{script}" in {entry.file for entry in report.limits if entry.code == "host-setting"}

@@ -29,7 +29,7 @@ from ..rehearsal.coverage import without_applied
 from ..rehearsal.network import uses_multicast
 from ..rehearsal.token_limits import PACED_TOKEN
 from .failures import boot_failure
-from .gaps import is_limit_of_lab
+from .gaps import file_assumptions, is_limit_of_lab
 from .listed_state import with_listed_state
 from .measurement import BootMeasurement
 from .side_effects import state_findings, sysctl_assumptions
@@ -223,9 +223,7 @@ def _assumptions(measurement: BootMeasurement) -> Iterator[Assumption]:
     )
     yield PACED_TOKEN
     for disks in measurement.scenario.disks.values():
-        if not all(file.is_private for file in disks.keyfiles()):
-            reason = "NetworkManager's profiles are assumed to have mode 0600 on the hosts"
-            yield AssumptionCode.HOST_SETTING.assumption(file=SOURCE, reason=reason)
+        yield from file_assumptions(disks)
     yield from sysctl_assumptions(measurement)
     yield from measurement.scenario.network.assumptions
     for entry in Selector(measurement.history).defaults_of_run():

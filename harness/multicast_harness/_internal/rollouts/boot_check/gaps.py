@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 
 from multicast_harness._internal.analysis.observations.boots import BootError
-from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
 from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
@@ -17,10 +17,15 @@ from multicast_harness._internal.engine.images.prepared import DEFAULT_PATH
 from multicast_harness._internal.engine.runner.images import is_file
 from multicast_harness._internal.ingest.bundles.catalogue import is_secret
 from multicast_harness._internal.ingest.load import Site
+from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.scripts import boot_software
-from multicast_harness._internal.site.scripts.boot_files import hardware_settings, optional_programs
+from multicast_harness._internal.site.scripts.boot_files import (
+    hardware_settings,
+    is_executed,
+    optional_programs,
+)
 from multicast_harness._internal.site.scripts.boot_limits import find_limits
 from multicast_harness._internal.site_options import MULTICAST_WORKS
 from ..procedures.ordering.assessments import assessment_of
@@ -138,6 +143,17 @@ def _file_gaps(path: str, file: DiskFile, old: DiskFile | None) -> Iterator[Unve
     for number, reason in find_limits(path, file.text):
         if lines[number - 1] not in old_lines or any(folder in path for folder in _ALWAYS_DECISIVE):
             yield _gap(file.name, reason, number)
+
+
+def file_assumptions(host: HostDisks) -> Iterator[Assumption]:
+    """Yield the differences that are not gaps, because the real host already runs with these settings."""
+    code = AssumptionCode.HOST_SETTING
+    if not all(file.is_private for file in host.keyfiles()):
+        yield code.assumption(file=SOURCE, reason="NetworkManager's profiles are assumed to have mode 0600")
+    for path, file in host.new.items():
+        if is_executed(path) or path.startswith("/etc/network/") or file.content.startswith(b"#!"):
+            for setting in hardware_settings(path, file.text).values():
+                yield code.assumption(file=file.name, reason=f"a lab cannot apply {setting}")
 
 
 def is_limit_of_lab(error: BootError) -> bool:

@@ -134,8 +134,6 @@ def _with_doubts(result: CheckResult, doubts: Sequence[Unverified]) -> CheckResu
 
 
 def _not_booted(result: CheckResult, cause: str) -> CheckResult:
-    reason, remedy = (
-        f"the hosts could not be booted: {cause}",
-        "correct the input that prevents the boot, or omit --boot",
-    )
+    reason = f"the hosts could not be booted: {cause}"
+    remedy = "correct the input that prevents the boot, or omit --boot"
     return _with_doubts(result, [Unverified(file="", reason=reason, remedy=remedy)])
