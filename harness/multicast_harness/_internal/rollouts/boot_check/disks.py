@@ -55,9 +55,13 @@ class DiskFile:
     is_executable: bool = False
     is_link: bool = False
     name: str = field(default="", compare=False)
-    has_mode: bool = field(default=True, compare=False)
-    is_private: bool = field(default=False, compare=False)
-    """Whether the input shows that only the owner can access the file."""
+    input_mode: int | None = field(default=None, compare=False)
+    """The permission bits, if the input records them."""
+
+    @property
+    def is_private(self) -> bool:
+        """Whether the input shows that only the owner can access the file."""
+        return self.input_mode is not None and not self.input_mode & 0o077
 
     @property
     def text(self) -> str:
@@ -169,10 +173,7 @@ def _read_file(member: Member) -> DiskFile:
     with member.open() as stream:
         content = stream.read()
     is_executable = content.startswith(b"#!") if member.mode is None else bool(member.mode & 0o111)
-    is_private = member.mode is not None and not member.mode & 0o077
-    return DiskFile(
-        content, is_executable, name=member.name, has_mode=member.mode is not None, is_private=is_private
-    )
+    return DiskFile(content, is_executable, name=member.name, input_mode=member.mode)
 
 
 def _add_corosync(disks: HostDisks, states: Sequence[SiteState], name: str) -> None:

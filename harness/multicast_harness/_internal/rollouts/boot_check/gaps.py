@@ -129,7 +129,7 @@ def _file_gaps(path: str, file: DiskFile, old: DiskFile | None) -> Iterator[Unve
         return
     if has_removed_secret(file.text):
         yield _gap(file.name, "a secret or a command has been removed from this file")
-    if file.is_executable and not file.has_mode:
+    if file.is_executable and file.input_mode is None:
         yield _gap(file.name, "the input does not show whether this script is executable")
     if file != old:
         existing = (

@@ -25,7 +25,7 @@ def state_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverif
     scenario = measurement.scenario
     for host in scenario.disks:
         before, after = (measurement.listing(host, stage) for stage in _BOOTS)
-        lost = before - after
+        lost, gained = before - after, after - before
         saved = scenario.new.firewalls.get(host)
         has_saved_rules = saved is not None and any(table.rules for table in saved.tables)
         problems = [f"has lost its {line}" for line in _unexplained(sorted(lost), host, measurement)]
@@ -39,11 +39,11 @@ def state_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverif
             problems.append("no longer drops the packets that its firewall does not list")
         elif lost_ipv6 and scripts.HAS_RULES not in lost:
             problems.append("has lost the rules or the policy of its IPv6 firewall")
-        if any(line.startswith(scripts.PENDING) for line in after - before):
+        if any(line.startswith(scripts.PENDING) for line in gained):
             problems.append("has a sleeping script or a timer that may act after the measurement")
-        if any(line.startswith(scripts.RATE_LIMIT) for line in after - before):
+        if any(line.startswith(scripts.RATE_LIMIT) for line in gained):
             problems.append("has a new rate limit, which the light load of the lab does not test")
-        if entries := sorted(line for line in after - before if line.startswith(scripts.STATIC)):
+        if entries := sorted(line for line in gained if line.startswith(scripts.STATIC)):
             problems.append(f"has a new {entries[0]}, but the lab has other hardware addresses")
         problems += _sysctl_problems(measurement, host)
         for problem in problems:
