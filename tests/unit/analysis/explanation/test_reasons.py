@@ -597,6 +597,26 @@ def test_response_time_explains_a_loss_only_after_the_first_query():
     assert "to answer" not in later.summary
 
 
+@pytest.mark.parametrize("others_expire_s", [260.2, 261.3], ids=["before the first loss", "after it"])
+def test_port_filter_is_named_in_any_order_of_expiry(others_expire_s):
+    filtering = with_switch(SPEED_ONE, behaviour={"no_unregistered_ports": frozenset({"p2"})})
+    expiries = [aged("p2", 260.5), aged("p3", others_expire_s), aged("p4", others_expire_s)]
+    records = [mode(unregistered="flood"), *OTHERS, member("p2"), *expiries]
+
+    summary = explained(filtering, records, at_s=261.0).summary
+
+    assert summary.count("no_unregistered_ports") == 1
+    assert summary.count("querier") == 1
+
+
+def test_expiry_of_other_members_adds_no_cause_without_a_port_filter():
+    later = [aged("p3", 261.3), aged("p4", 261.3)]
+
+    found = explained(SPEED_ONE, [*GONE, *later], at_s=261.0)
+
+    assert found.summary == explained(SPEED_ONE, GONE, at_s=261.0).summary
+
+
 def test_lossy_link_does_not_hide_a_certain_cause():
     impaired = (lossy("sw1", "p2", Impairment(loss=0.01)),)
     drop = FirewallCommand(tool="iptables", arguments=("-A", "INPUT", "-p", "igmp", "-j", "DROP"))

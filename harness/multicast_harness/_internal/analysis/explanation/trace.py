@@ -104,8 +104,10 @@ def _explain_rest_of_loss(history: History, stream: PlanStream, first: Explanati
     times = [step.at_s for step in history.steps]
     times += (execution.started.at_s for execution in history.programs.executions)
     may_change = stop is None or stop.is_transient or any(first.at_s < at_s <= later_s for at_s in times)
-    if later_s <= first.at_s or not may_change:
+    if later_s <= first.at_s:
         return None
+    if not may_change:
+        return _explain_further_cause(history, stream, first, later_s)
     later = _explain_datagram(history, stream, first.sender, first.receiver, later_s)
     if stop is None:
         return later if later.stopped_at is not None else None
@@ -114,6 +116,21 @@ def _explain_rest_of_loss(history: History, stream: PlanStream, first: Explanati
         if is_same_place and (hop.cause == stop.cause or (hop.is_transient and stop.is_transient)):
             return None
     return later
+
+
+def _explain_further_cause(
+    history: History, stream: PlanStream, first: Explanation, later_s: float
+) -> Explanation | None:
+    """Explain a cause that a switch has at ``later_s`` in addition to the first. Return None if it has none.
+
+    Memberships expire one by one, and the settings for unregistered groups apply only after the last expiry.
+    """
+    stop = first.stopped_at
+    if stop is None or not history.switches.change_times(stop.device, first.at_s, later_s):
+        return None
+    later = _explain_datagram(history, stream, first.sender, first.receiver, later_s)
+    further = later.summary.removeprefix(f"{first.summary} ")
+    return None if further == later.summary else replace(later, summary=further)
 
 
 def _explain_datagram(
