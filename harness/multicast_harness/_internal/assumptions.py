@@ -174,6 +174,7 @@ class AssumptionCode(StrEnum):
     GATEWAY_MTU = "gateway-mtu", AssumptionKind.GUESS
     DHCP_SERVER = "dhcp-server", AssumptionKind.GUESS
     DISABLED_IPV6 = "disabled-ipv6", AssumptionKind.GUESS
+    INTERFACE_START = "interface-start", AssumptionKind.GUESS
     LONE_ADDRESS = "lone-address", AssumptionKind.GUESS
     NAME_RESOLUTION = "name-resolution", AssumptionKind.GUESS
     SWITCH_LINK = "switch-link", AssumptionKind.GUESS

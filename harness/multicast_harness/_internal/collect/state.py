@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from ..secrets import FILE_FORMATS, redact_links, redact_settings
+from ..site.linux_commands import sysctl_key
 from .commands import CLUSTER_LISTINGS, LISTINGS, NETWORK_LISTINGS
 from .items import Ask, Command, Item, Scrubber, file_items, file_texts, read_request, request, run_commands
 from .node import Node
@@ -82,9 +83,8 @@ def collect_files(ask: Ask) -> Iterator[Item]:
 def collect_sysctls(ask: Ask, patterns: Sequence[str]) -> Item:
     """Return the kernel settings whose paths match the patterns, in the format of ``sysctl -a``."""
     replies = ask([read_request(f"/proc/sys/{pattern}", _MAX_SYSCTLS) for pattern in patterns])
-    swap = str.maketrans("/.", "./")  # sysctl writes the dot in an interface name as a slash
     lines = sorted(
-        f"{path.removeprefix('/proc/sys/').translate(swap)} = {text.strip()}\n"
+        f"{sysctl_key(path.removeprefix('/proc/sys/'))} = {text.strip()}\n"
         for reply in replies
         for path, text in file_texts(reply).items()
     )

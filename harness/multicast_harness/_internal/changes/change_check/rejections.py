@@ -8,7 +8,7 @@ from pathlib import PurePosixPath
 
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.configs.linux.firewalld_files import find_syntax_error
-from multicast_harness._internal.ingest.configs.linux.netplan import find_yaml_error
+from multicast_harness._internal.ingest.configs.linux.netplan import find_structure_error
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import read_text
@@ -79,11 +79,12 @@ def firewalld_rejections(before: Site, after: Site) -> Iterator[Rejection]:
 
 
 def netplan_rejections(before: Site, after: Site) -> Iterator[Rejection]:
-    """Yield the new and changed files of netplan that are not well-formed YAML."""
+    """Yield the new and changed files of netplan whose structure is invalid."""
     old_texts = _netplan_texts(before).values()
     for name, text in _netplan_texts(after).items():
-        if text not in old_texts and (line := find_yaml_error(text)):
-            reason = f"netplan cannot load {name}, because line {line} is not valid YAML"
+        if text not in old_texts and (error := find_structure_error(text)):
+            line, problem = error
+            reason = f"netplan cannot load {name}, because line {line} {problem}"
             yield Rejection.at("Network configuration", reason, name, line)
 
 

@@ -12,6 +12,7 @@ from weakref import WeakKeyDictionary
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.cluster import ClusterConfig, LinkMode, Transport
 from .catalogue import QUORUM, Need, NeedKind, corosync_needs, list_needs
 from .delivery import Connection, ConnectionOutcome, Health, TracedRoute
@@ -92,6 +93,13 @@ class Assessment:
         if connection.sender in self.state.off or connection.receiver in self.state.off:
             return ()
         return self._traced.outcome(connection).routes
+
+    def uses(self, address: Address) -> bool:
+        """Return whether a connection of any need starts or ends at an address."""
+        for need in self.catalogue:
+            if any(address in (connection.source, connection.destination) for connection in need.connections):
+                return True
+        return False
 
     def _evaluate(self, connection: Connection) -> ConnectionOutcome:
         """Trace a connection, and simulate the effect of snooping if it is the cluster's multicast."""

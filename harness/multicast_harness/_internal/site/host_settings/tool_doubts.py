@@ -41,6 +41,8 @@ def tool_doubts(device: Device) -> Iterator[ToolDoubt]:
     for name, option in device.tooling.repeated_options:
         reason = f"{name} sets {option} twice, and {format_tools(tools)} may not use the last value"
         yield ToolDoubt(name, option, reason)
+    for omission in device.tooling.omissions:
+        yield ToolDoubt(omission.interface, omission.setting, omission.reason)
     if Tool.IFUPDOWN in tools:
         yield from _late_bonds(device)
         for name, option in device.tooling.ifupdown2_options:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import NamedTuple
 
 
 class Tool(StrEnum):
@@ -26,6 +27,16 @@ RECORDED_IFUPDOWN2 = "recorded-ifupdown2"
 """Stands for the option if the archives show ifupdown2. It does not make a runbook reload all interfaces."""
 
 
+class Omission(NamedTuple):
+    """A setting that the files of an interface lack, although the tool needs it."""
+
+    interface: str
+    setting: str
+    reason: str
+    is_rejected: bool = True
+    """Whether the tool rejects the interface, instead of choosing a value that the files do not show."""
+
+
 @dataclass(slots=True, kw_only=True)
 class Tooling:
     """The tools that may apply the files of a host, and the details of the files that matter only to them."""
@@ -44,6 +55,7 @@ class Tooling:
     """The interface and the name of each single-valued option that has two values in one stanza."""
     ifupdown2_options: list[tuple[str, str]] = field(default_factory=list)
     """The interface and the name of each option that the original ifupdown lacks, except for bond options."""
+    omissions: list[Omission] = field(default_factory=list)
 
 
 def format_tools(tools: tuple[Tool, ...]) -> str:

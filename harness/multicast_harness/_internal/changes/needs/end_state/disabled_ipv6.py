@@ -10,7 +10,6 @@ from fnmatch import fnmatchcase
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.site_network.hosts import Host
-from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
 from ..assessment import Assessment
 from .subnets import configured_nodes
@@ -27,19 +26,12 @@ def disabled_ipv6_limits(old: Assessment, new: Assessment) -> Iterator[tuple[Ass
             if not _is_disabled_now(host, interface) and not _is_disabled_at_boot(host, interface):
                 continue
             is_new = old_host is None or address not in old_host.addresses
-            if is_new or (_is_used(ip, new) and not _is_used(ip, old)):
+            if is_new or (new.uses(ip) and not old.uses(ip)):
                 reason = (
                     f"{interface} of {host.name} may not get the address {ip}, because a sysctl disables "
                     "IPv6; first set disable_ipv6 to 0, in the running kernel and in the sysctl files"
                 )
                 yield AssumptionCode.DISABLED_IPV6, reason
-
-
-def _is_used(address: Address, assessment: Assessment) -> bool:
-    for need in assessment.catalogue:
-        if any(address in (connection.source, connection.destination) for connection in need.connections):
-            return True
-    return False
 
 
 def _is_disabled_now(host: Host, interface: str) -> bool:

@@ -20,6 +20,7 @@ from .gateways import Gateways, PacketSize
 from .host_behaviour import tool_assumptions
 from .leases import default_slaac_limits, lease_limits
 from .subnets import Subnets, configured_hosts, configured_nodes
+from .unstarted_interfaces import unstarted_interface_limits
 
 _Limit = tuple[AssumptionCode, str]
 
@@ -33,6 +34,7 @@ def limit_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator
         *lease_limits(old.state, new.state),
         *default_slaac_limits(old, new),
         *disabled_ipv6_limits(old, new),
+        *unstarted_interface_limits(old, new),
         *_lone_addresses(Subnets(old, new)),
         *_filters(old.state, new.state),
     )

@@ -11,11 +11,20 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from multicast_harness._internal.site.host_settings.table import BRIDGE_OPTIONS
-from multicast_harness._internal.site.host_settings.tools import Tool
+from multicast_harness._internal.site.host_settings.tools import Omission, Tool
 from ..base.line_coverage import LineStatus, worst_status
 from ..syntax.ini import Entry, Section, sections
 from .bridge_settings import parse_boolean, parse_unsigned
 from .decisions import used_if
+from .keyfile_omissions import (
+    ETHERNET,
+    connection_type,
+    interface_name,
+    matches_any_card,
+    missing_settings,
+    port_type,
+    setting,
+)
 from .links import Host, Kind, Link
 from .shared_rules import (
     bond_option,
@@ -36,7 +45,7 @@ KINDS = {
     "vrf": Kind.VRF,
     "ovs-bridge": Kind.BRIDGE,
 }
-_PLAIN_TYPES = frozenset({"ethernet", "802-3-ethernet", "loopback"})
+_PLAIN_TYPES = frozenset({*ETHERNET, "loopback"})
 _WITHOUT_ADDRESSES = frozenset({"disabled", "ignore", "link-local"})
 _REFERENCES = frozenset({"master", "controller", "parent"})
 _ADDRESS = re.compile(r"^address(?:es)?\d*$")
@@ -67,7 +76,22 @@ These are DNS, DHCP identifiers, the default route, proxies, offloads, default v
 
 def read(host: Host, lines: Sequence[Line]) -> None:
     """Parse all NetworkManager keyfiles in the input."""
-    read_files(host, _files(sections(host.ledger, lines)))
+    files = tuple(_files(sections(host.ledger, lines)))
+    read_files(host, files)
+    for file in files:
+        host.device.tooling.omissions += _omissions(file)
+
+
+def _omissions(file: Sequence[Section]) -> Iterator[Omission]:
+    """Yield the settings that a keyfile needs but lacks."""
+    name = _name(file)
+    if not name:
+        return  # Its lines are marked as not understood.
+    for key in missing_settings(file):
+        yield Omission(name, key, f"NetworkManager cannot use the profile of {name}, because it lacks {key}")
+    if matches_any_card(file):
+        reason = f"NetworkManager may apply the profile {name} to any card, because it lacks interface-name"
+        yield Omission(name, "connection.interface-name", reason, is_rejected=False)
 
 
 def read_files(host: Host, found: Iterable[Sequence[Section]]) -> None:
@@ -93,7 +117,7 @@ def read_files(host: Host, found: Iterable[Sequence[Section]]) -> None:
                 host.decide(
                     section.line, worst_status(fate for fate in fates if fate is LineStatus.USED), *subjects
                 )
-        if link is not None and not _last(file, "type").startswith("ovs-"):
+        if link is not None and not connection_type(file).startswith("ovs-"):
             if link.name in configured:
                 note = "this interface has several connection profiles, and their settings were merged"
                 host.decide(file[0].line, LineStatus.NOT_UNDERSTOOD, link.name, note=note)
@@ -112,23 +136,15 @@ def _files(found: Iterable[Section]) -> Iterator[list[Section]]:
 
 
 def _name(file: Sequence[Section]) -> str:
-    """Return the interface name, falling back to the name or UUID of the connection.
-
-    Old keyfiles store the interface name in the type-specific section.
-    """
-    names = [section.last("interface-name") for section in file]
-    return next((name for name in names if name), "") or _last(file, "id") or _last(file, "uuid")
-
-
-def _last(file: Sequence[Section], key: str) -> str:
-    return next((section.last(key) for section in file if section.name == "connection"), "")
+    """Return the interface name, falling back to the name or UUID of the connection."""
+    return interface_name(file) or setting(file, "connection", "id", "uuid")
 
 
 def _names(files: Iterable[Sequence[Section]]) -> Iterator[tuple[str, str]]:
     """Yield a (connection name, interface name) pair and a (UUID, interface name) pair for each keyfile."""
     for file in files:
-        yield _last(file, "id"), _name(file)
-        yield _last(file, "uuid"), _name(file)
+        yield setting(file, "connection", "id"), _name(file)
+        yield setting(file, "connection", "uuid"), _name(file)
 
 
 def _declared(host: Host, file: Sequence[Section], names: dict[str, str]) -> Link | None:
@@ -136,7 +152,7 @@ def _declared(host: Host, file: Sequence[Section], names: dict[str, str]) -> Lin
     connection = next((section for section in file if section.name == "connection"), None)
     if not name or connection is None:
         return None
-    kind = connection.last("type")
+    kind = connection_type(file)
     link = host.link(name, KINDS.get(kind))
     link.is_declared = link.tells_addresses = True
     if kind == "ovs-bridge":
@@ -144,9 +160,8 @@ def _declared(host: Host, file: Sequence[Section], names: dict[str, str]) -> Lin
     elif kind == "bridge":
         link.bridge.setdefault("stp", True)  # NetworkManager's default
     master = connection.last("controller") or connection.last("master")
-    of = connection.last("port-type") or connection.last("slave-type")
     if master:
-        host.join(names.get(master, master), name, KINDS.get(of, Kind.BRIDGE))
+        host.join(names.get(master, master), name, KINDS.get(port_type(file), Kind.BRIDGE))
     return link
 
 

@@ -86,14 +86,21 @@ def read(host: Host, lines: Sequence[Line]) -> None:
     _apply_renderer(host)
 
 
-def find_yaml_error(text: str) -> int:
-    """Return the number of the line at which the structure of a file is invalid, or 0."""
+def find_structure_error(text: str) -> tuple[int, str] | None:
+    """Return the line at which the structure of a saved file is invalid, and a predicate that describes it.
+
+    Return None if the structure is valid. Only a pasted excerpt may omit ``network:``.
+    """
     try:
-        list(yaml.parse(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)))  # netplan uses libyaml
+        events = list(yaml.parse(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader)))  # as netplan
     except yaml.YAMLError as error:
         mark = error.problem_mark if isinstance(error, yaml.MarkedYAMLError) else None
-        return 0 if mark is None else mark.line + 1
-    return 0
+        return None if mark is None else (mark.line + 1, "is not valid YAML")
+    match events:
+        case [_, _, yaml.MappingStartEvent(), yaml.ScalarEvent(value=key, start_mark=start), *_]:
+            if key != "network" and start is not None:
+                return start.line + 1, 'is outside the section "network:"'
+    return None
 
 
 def _apply_renderer(host: Host) -> None:
