@@ -46,8 +46,9 @@ OVS = (
     " ovs_extra set bridge vmbr0 mcast_snooping_enable=true\n"
 )
 KEYFILE = (
-    "[connection]\ntype=ethernet\ninterface-name=eno1\nmaster=br0\n[connection]\ntype=bridge\n"
-    "interface-name=br0\n[ipv4]\naddress1=10.44.0.11/24\n[bridge]\nstp=false\nmulticast-snooping=false\n"
+    "[connection]\ntype=ethernet\ninterface-name=eno1\nmaster=br0\nslave-type=bridge\n"
+    "[connection]\ntype=bridge\ninterface-name=br0\n[ipv4]\nmethod=manual\naddress1=10.44.0.11/24\n"
+    "[bridge]\nstp=false\nmulticast-snooping=false\n"
 )
 NETPLAN = """\
 network:
