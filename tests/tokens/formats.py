@@ -82,7 +82,8 @@ def parse_configuration(platform: str, sample: Sample) -> Parsed:
     cluster, device.cluster = device.cluster, None
     cluster_values = cluster and typed_values(replace(cluster, remarks=()))
     ignored = frozenset(line.number for line, status, _ in ledger if status is LineStatus.WITHOUT_INFLUENCE)
-    return Parsed((device, device.network.interfaces, cluster_values), unsupported, ignored)
+    values = device, device.network.interfaces, device.tooling.omissions, cluster_values
+    return Parsed(values, unsupported, ignored)
 
 
 def parse_firewall(sample: Sample) -> Parsed:
