@@ -34,6 +34,11 @@ def connection_type(file: Sequence[Section]) -> str:
     return setting(file, "connection", "type") or (implied.pop() if len(implied) == 1 else "")
 
 
+def controller(file: Sequence[Section]) -> str:
+    """Return the name or the UUID of a port's controller, or an empty string."""
+    return setting(file, "connection", "controller", "master")
+
+
 def port_type(file: Sequence[Section]) -> str:
     """Return the stated type of a port's controller, or else the type that the sections imply."""
     names = {section.name for section in file}
@@ -48,10 +53,9 @@ def missing_settings(file: Sequence[Section]) -> Iterator[str]:
         yield "connection.type"
     if kind in _NAMED_TYPES and not interface_name(file):
         yield "connection.interface-name"
-    controller = setting(file, "connection", "controller", "master")
-    if controller and not port_type(file) and not kind.startswith("ovs-"):
+    if controller(file) and not port_type(file) and not kind.startswith("ovs-"):
         yield "connection.slave-type"
-    if setting(file, "connection", "port-type", "slave-type") and not controller:
+    if setting(file, "connection", "port-type", "slave-type") and not controller(file):
         yield "connection.master"
     for name in ("ipv4", "ipv6"):  # The method has a default only if the whole section is missing.
         if any(section.name == name for section in file) and not setting(file, name, "method"):

@@ -19,6 +19,7 @@ from .decisions import used_if
 from .keyfile_omissions import (
     ETHERNET,
     connection_type,
+    controller,
     interface_name,
     matches_any_card,
     missing_settings,
@@ -149,8 +150,7 @@ def _names(files: Iterable[Sequence[Section]]) -> Iterator[tuple[str, str]]:
 
 def _declared(host: Host, file: Sequence[Section], names: dict[str, str]) -> Link | None:
     name = _name(file)
-    connection = next((section for section in file if section.name == "connection"), None)
-    if not name or connection is None:
+    if not name or not any(section.name == "connection" for section in file):
         return None
     kind = connection_type(file)
     link = host.link(name, KINDS.get(kind))
@@ -159,8 +159,7 @@ def _declared(host: Host, file: Sequence[Section], names: dict[str, str]) -> Lin
         link.as_ovs()
     elif kind == "bridge":
         link.bridge.setdefault("stp", True)  # NetworkManager's default
-    master = connection.last("controller") or connection.last("master")
-    if master:
+    if master := controller(file):
         host.join(names.get(master, master), name, KINDS.get(port_type(file), Kind.BRIDGE))
     return link
 
