@@ -172,3 +172,10 @@ def test_tcp_connections_that_a_node_opens_are_not_exempt(check_switches, rule, 
         {"corosync.conf": COROSYNC, "n1.iptables": rules.format(text)} for text in ("", f"-A {rule}\n")
     )
     assert check_switches(old, new).status == status
+
+
+@pytest.mark.parametrize(("line", "status"), [("DEVICE=eno1", "unverified"), ("TYPE=Ethernet", "passed")])
+def test_red_hat_file_must_select_its_interface(check_hosts, line, status):
+    path = "n1/etc/sysconfig/network-scripts/ifcfg-eno1"
+    text = "DEVICE=eno1\nTYPE=Ethernet\nONBOOT=yes\nIPADDR=10.0.0.1\nPREFIX=24\n"
+    assert check_hosts({path: text}, {path: text.replace(f"{line}\n", "")}).status == status

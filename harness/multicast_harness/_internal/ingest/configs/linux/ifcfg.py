@@ -14,6 +14,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
+from multicast_harness._internal.site.host_settings.tools import Omission
 from ..base.line_coverage import LineStatus, worst_status
 from .bridge_settings import parse_boolean, parse_unsigned
 from .decisions import used_if
@@ -165,6 +166,12 @@ class _Reader:
             with self._host.parsing(self._file.lines[first], name) as decision:
                 reason = "the file does not declare this interface as a bridge, a VLAN or a bond member"
                 decision.doubt_if(lambda: self._lacks_declaration(link), reason)
+        if self._lacks_device(link):
+            reason = (
+                f"NetworkManager may not apply the file of {name} to that interface, because it lacks DEVICE"
+            )
+            omission = Omission(name, "DEVICE", reason, is_rejected=link.kind is not Kind.PLAIN)
+            self._host.device.tooling.omissions.append(omission)
         if says.get("ZONE"):
             self._host.device.zones[name] = says["ZONE"]
         for key, value in says.items():
@@ -184,6 +191,14 @@ class _Reader:
         if value and parse_boolean(self._says.get(switch, "")) is not False:
             kind = UNKNOWN if key.removesuffix("0")[-1].isdecimal() else ""  # Not every tool reads GATEWAY1.
             add_route(self._host, DEFAULT, value.partition("%")[0], link.name, metric=metric, kind=kind)
+
+    def _lacks_device(self, link: Link) -> bool:
+        """Return whether a Red Hat file does not select its interface. SUSE uses the name of the file."""
+        says = self._says
+        if "STARTMODE" in says or _RED_HAT_KEYS.isdisjoint(says):
+            return False
+        alternative = {Kind.PLAIN: "HWADDR", Kind.VLAN: "PHYSDEV"}.get(link.kind, "")
+        return not (says.get("DEVICE") or says.get(alternative))
 
     def _lacks_declaration(self, link: Link) -> bool:
         """Return whether a file does not declare the role that other lines give its interface."""
