@@ -71,6 +71,10 @@ class AssumptionCode(StrEnum):
 
     SCENARIO_WARNING = "scenario-warning", AssumptionKind.WARNING
     UNEVALUATED_CONTROL = "unevaluated-control", AssumptionKind.WARNING
+    UNPROVED_FIX = "unproved-fix", AssumptionKind.WARNING
+    EARLY_CHECK = "early-check", AssumptionKind.WARNING
+    UNEXPECTED_STALL = "unexpected-stall", AssumptionKind.WARNING
+    UNTESTED_RECOVERY = "untested-recovery", AssumptionKind.WARNING
     EXPIRY_AFTER_END = "expiry-after-end", AssumptionKind.WARNING
     IDLE_WINDOW = "idle-window", AssumptionKind.WARNING
     UNCHECKED_STEP = "unchecked-step", AssumptionKind.WARNING

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 
 from ..analysis.verdicts.model import Status
+from ..analysis.verdicts.verification import Verification, verify
 from ..diagnosis.cause_types import FaultSite
 from ..diagnosis.causes import CAUSES_BY_KEY
 from ..diagnosis.topics.simulation import QUERIER_CAUSES
@@ -26,7 +27,6 @@ from ..search.fix.candidates import CandidateChange, candidate_changes
 from ..search.fix.model import Risk
 from ..search.fix.search import Fix, apply_changes, find_fixes, is_healthy
 from ..search.fix.side_effects import unproven_effects
-from ..search.fix.verification import Verification, verify
 from ..testing.trial import TimedBatch, TimeLimitError
 from ..verdict import decide
 from .attribution import Keys, changed_sites, is_host_bridge, removed_causes

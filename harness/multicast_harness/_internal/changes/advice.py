@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..analysis.verdicts.model import Status
+from ..analysis.verdicts.verification import verify
 from ..emit.hosts import commands_between
 from ..emit.network import DeviceCommands
 from ..emit.steps import Step
@@ -25,7 +26,6 @@ from ..reporting.html.customer import Advice, Change, Device
 from ..scenario.loader import LoadedFile, LoadedVariant, load
 from ..scenario.model import VariantRole
 from ..search.fix.search import apply_changes, find_fixes
-from ..search.fix.verification import verify
 from .change_check.formatting import format_forecast, format_transition
 from .change_check.transition import forecast, predict_transitions
 

@@ -25,12 +25,28 @@ from .model import Scenario, Variant, VariantRole
 from .node_groups import keep_deletions, split_changed_groups
 from .profiles import Profile, is_file, read_profile
 from .sections.expectations import Expectation
-from .source import APPENDED, FilePosition, Mapping, Node, Scalar, find, merge, parse, path_of, read, to_data
+from .source import (
+    APPENDED,
+    FilePosition,
+    Mapping,
+    Node,
+    Scalar,
+    closest,
+    find,
+    merge,
+    parse,
+    path_of,
+    put,
+    read,
+    to_data,
+)
 from .vlans import map_values, with_vlans_as_mappings
 
 BASE = "base"
 """The name of the implicit variant in a file that defines no variants."""
 
+_NOT_INHERITED = frozenset({"about", "role", "expect"})
+"""The keys of a fault variant that do not apply to its fixes."""
 
 _VARIANTS: TypeAdapter[Variant] = TypeAdapter(Variant)
 Change = Callable[[Mapping], Mapping]
@@ -60,7 +76,11 @@ class LoadedVariant:
     warnings: tuple[Problem, ...] = ()
     """Warnings that result from comparing the variants with each other."""
     faults: tuple[LoadedVariant, ...] = field(default=(), compare=False, repr=False)
-    """For a fix, the fault variants of its file."""
+    """For a fix, the fault that it names with ``fixes``, or else all fault variants of its file."""
+    fixes: str = ""
+    """The name of the fault variant onto which this variant was merged, if any."""
+    change: Node | None = field(default=None, compare=False, repr=False)
+    """The variant's own entry in ``variants``."""
     doubts: ValidationGaps | None = None
     """The checks that are unreliable for this variant, or None if the variant is structurally valid.
 
@@ -134,10 +154,10 @@ def examine(path: Path, *, text: str | None = None) -> tuple[LoadedFile, tuple[P
         )
     problems: list[Problem] = []
     variants: list[LoadedVariant] = []
-    for name, merged, doubts in _merged(tree, problems):
-        variant = _variant(path, name, merged, doubts, problems)
+    for merged in _merged(tree, problems):
+        variant = _variant(path, merged.name, merged.tree, merged.doubts, problems)
         if variant is not None:
-            variants.append(variant)
+            variants.append(replace(variant, fixes=merged.fixes, change=merged.change))
     if not variants:
         raise ScenarioError(tuple(problems))
     if problems:  # a variant can mask an error in its base, but cannot restore what the error removed
@@ -154,10 +174,14 @@ def examine(path: Path, *, text: str | None = None) -> tuple[LoadedFile, tuple[P
 
 def _with_faults(variants: list[LoadedVariant]) -> list[LoadedVariant]:
     faults = tuple(variant for variant in variants if variant.role is VariantRole.FAULT)
-    return [
-        replace(variant, faults=faults) if variant.role is VariantRole.FIX else variant
-        for variant in variants
-    ]
+    linked = []
+    for variant in variants:
+        if variant.role is VariantRole.FIX:
+            own_faults = tuple(fault for fault in faults if variant.fixes in {"", fault.name})
+            linked.append(replace(variant, faults=own_faults))
+        else:
+            linked.append(variant)
+    return linked
 
 
 def _with_warnings(tree: Mapping, variants: list[LoadedVariant]) -> list[LoadedVariant]:
@@ -183,7 +207,8 @@ def revise_variant(variant: LoadedVariant, *, early: Change, late: Change) -> Lo
     result = _variant(variant.file, variant.name, early(variant.written), None, problems, late)
     if problems or result is None:
         raise ScenarioError(tuple(problems))
-    return replace(result.with_profiles(variant.profiles), faults=variant.faults)
+    result = result.with_profiles(variant.profiles)
+    return replace(result, faults=variant.faults, fixes=variant.fixes, change=variant.change)
 
 
 def files(paths: Iterable[Path]) -> tuple[Path, ...]:
@@ -206,31 +231,82 @@ def files(paths: Iterable[Path]) -> tuple[Path, ...]:
     return tuple(sorted(found.values()))
 
 
-def _merged(tree: Mapping, problems: list[Problem]) -> list[tuple[str, Mapping, ValidationGaps | None]]:
-    """Merge each variant over the base scenario.
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _MergedVariant:
+    """A variant's YAML tree before topology expansion, and the checks that errors have made unreliable."""
 
-    For each variant, return its name, its YAML tree before topology expansion, and a record of any checks
-    that errors have made unreliable.
-    """
+    name: str
+    tree: Mapping
+    doubts: ValidationGaps | None = None
+    fixes: str = ""
+    change: Node | None = None
+
+
+def _merged(tree: Mapping, problems: list[Problem]) -> list[_MergedVariant]:
+    """Merge each variant over the base scenario, or over the fault that it fixes."""
     base = _without(tree, frozenset({"variants"}))
     variants = tree.get("variants")
     if variants is None or (isinstance(variants, Scalar) and variants.value is None):
-        return [(BASE, base, None)]
+        return [_MergedVariant(name=BASE, tree=base)]
     if not isinstance(variants, Mapping):
         problems.append(
             variants.where.problem('"variants" must be a mapping from each variant\'s name to its changes')
         )
-        return [(BASE, base, _all_section_gaps(base))]
+        return [_MergedVariant(name=BASE, tree=base, doubts=_all_section_gaps(base))]
     if not variants.entries:
-        return [(BASE, base, None)]
-    merged: list[tuple[str, Mapping, ValidationGaps | None]] = []
+        return [_MergedVariant(name=BASE, tree=base)]
+    merged: dict[str, _MergedVariant] = {}
     for key, change in variants.entries:
         problems.extend(_name_errors(key))
         sound, wrong = _validate_change(change, problems)
-        result = _merge_over(base, sound)
         doubts = None if wrong is None else _variant_gaps(base, change, wrong)
-        merged.append((key.text, result, doubts))
-    return merged
+        if wrong is not None and "fixes" in wrong:
+            doubts = _all_section_gaps(base)
+        result = _merge_over(base, sound)
+        merged[key.text] = _MergedVariant(name=key.text, tree=result, doubts=doubts, change=sound)
+    return [_merged_onto_fault(variant, merged, base, problems) for variant in merged.values()]
+
+
+def _merged_onto_fault(
+    variant: _MergedVariant, variants: dict[str, _MergedVariant], base: Mapping, problems: list[Problem]
+) -> _MergedVariant:
+    """Merge a variant over the fault that its ``fixes`` key names. Any other variant is unchanged."""
+    change = variant.change
+    if not isinstance(change, Mapping) or not isinstance(target := change.get("fixes"), Scalar):
+        return variant
+    if target.value is None:
+        return variant
+    change = _without(change, frozenset({"fixes"}))
+    if (problem := _find_link_error(change, target, variants)) is not None:
+        problems.append(problem)
+        return replace(variant, tree=_merge_over(base, change), doubts=_all_section_gaps(base))
+    fault = variants[target.text]
+    inherited = base
+    if isinstance(fault.change, Mapping):
+        inherited = _merge_over(base, _without(fault.change, _NOT_INHERITED))
+    role = replace(target, value=VariantRole.FIX.value, text=VariantRole.FIX.value)
+    tree = _merge_over(inherited, put(change, ("role",), role))
+    doubts = variant.doubts
+    if fault.doubts is not None:
+        doubts = fault.doubts | (doubts or ValidationGaps())
+    return replace(variant, tree=tree, doubts=doubts, fixes=fault.name, change=change)
+
+
+def _find_link_error(fix: Mapping, target: Scalar, variants: dict[str, _MergedVariant]) -> Problem | None:
+    """Return the error in a variant's ``fixes`` key, whose value is ``target``, if there is one."""
+    role = fix.get("role")
+    if isinstance(role, Scalar) and role.value not in {None, VariantRole.FIX}:
+        return role.where.problem(f'a variant with "fixes" is a fix; remove "role: {role.text}"')
+    if target.text not in variants:
+        hint = closest(target.text, variants) or f"; the variants are {', '.join(variants)}"
+        return target.where.problem(f'unknown variant "{target.text}"{hint}')
+    fault = variants[target.text]
+    if fault.tree.get("fixes") is not None:
+        return target.where.problem(f'{fault.name} is a fix; name a variant that has "role: fault"')
+    role = fault.tree.get("role")
+    if not isinstance(role, Scalar) or role.value != VariantRole.FAULT:
+        return target.where.problem(f'{fault.name} is not a fault variant; add "role: fault" to it')
+    return None
 
 
 def _merge_over(base: Mapping, change: Node) -> Mapping:

@@ -50,6 +50,13 @@ class Variant(Strict):
     role: VariantRole | None = Field(
         None, description="The purpose of the variant: fault, fix or control. It becomes a pytest marker."
     )
+    fixes: Name | None = Field(
+        None,
+        description=(
+            "The fault variant that this variant fixes. The variant is merged onto that fault instead of the "
+            "base, without the fault's own expectations and description."
+        ),
+    )
     speed: float | None = Field(None, ge=1, le=1000, description="Overrides the scenario's speed.")
     duration: Length | None = Field(None, description="Overrides the scenario's duration.")
     quirk: str | None = Field(None, min_length=3, description="Overrides the scenario's quirk.")

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from multicast_harness._internal.analysis.explanation.model import HopKind
 from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.runner.backends import MODEL
 from multicast_harness._internal.engine.runner.dispatch import Runs
@@ -23,7 +24,6 @@ from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.fix.verification import Verification, verify
 from multicast_harness._internal.testing.scenario_data import Section, dump_scenario
 from ..regression import FAULT, FIX, without_empty
 

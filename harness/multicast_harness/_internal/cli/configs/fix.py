@@ -11,6 +11,7 @@ from pathlib import Path
 
 import click
 
+from multicast_harness._internal.analysis.verdicts.verification import Verification
 from multicast_harness._internal.api.fixing import find_fix, verify_fix
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.assumptions import Assumption
@@ -27,7 +28,6 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.search.fix.candidates import CandidateChange, Risk
 from multicast_harness._internal.search.fix.result import FixResult
 from multicast_harness._internal.search.fix.search import Fix, SearchResult
-from multicast_harness._internal.search.fix.verification import Verification
 from multicast_harness._internal.terminal import fit_terminal, terminal_width, wrap_lines
 from multicast_harness._internal.text import count
 from ..shared import common

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
 
+from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.batch.coordinator import Batch, PlanFactory
 from multicast_harness._internal.engine.runner.cached_assumptions import planned_assumptions
@@ -16,7 +17,6 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.testing.trial import GENERATED
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
-from ..fix.verification import Verification, verify
 from . import coverage, reproduction
 from .failures import Inventory, pairs_of
 from .impact import Observation, describe, describe_idle_nodes, observe

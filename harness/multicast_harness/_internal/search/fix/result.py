@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
 from multicast_harness._internal.assumptions import Assumption, AssumptionKind
 from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
 from multicast_harness._internal.errors import ExitCode
@@ -14,7 +15,6 @@ from multicast_harness._internal.site.changes import SiteChange
 from multicast_harness._internal.verdict import decide
 from multicast_harness._internal.verdict.acceptance import unaccepted
 from .search import SearchResult
-from .verification import Verification, verify
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

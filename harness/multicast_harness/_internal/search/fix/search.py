@@ -18,6 +18,7 @@ from itertools import combinations
 from pathlib import Path
 
 from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.predict import Prediction
 from multicast_harness._internal.errors import ScenarioError
@@ -28,7 +29,6 @@ from multicast_harness._internal.scenario.source import Mapping, parse, put
 from .candidates import CandidateChange, Change, Risk, candidate_changes
 from .cluster_guard import ClusterGuard
 from .other_vlans import OtherVlans
-from .verification import Verification, verify
 
 MAX_CHANGES = 3
 """The maximum number of configuration changes in a fix.

@@ -1,4 +1,4 @@
-"""The definition of a verified fix, which ``mcast fix``, ``mcast diagnose`` and ``mcast audit`` share.
+"""The definition of a verified fix, which the controls and all commands share.
 
 A fix is verified if, under the same expectations, the run without the change fails and the run with the
 change passes. The definition applies to runs in the model and in a lab.
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from enum import StrEnum
 
-from multicast_harness._internal.analysis.verdicts.model import Status
+from .model import Status
 
 
 class Verification(StrEnum):
