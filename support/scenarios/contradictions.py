@@ -190,6 +190,13 @@ def _cluster(history: History, expectation: ExpectCluster) -> _Changes:
             yield from ({field: other} for other in _other_sets(listed, nodes))
     if expectation.links_up or expectation.link_down:
         yield {"links_up": expectation.link_down, "link_down": expectation.links_up}
+    if expectation.throughout and expectation.links_up:  # no link is up when the cluster starts
+        yield {"since_s": expected_cluster(history, expectation).start_s}
+    for index, phase in enumerate(expectation.phases):
+        for other in () if phase.quorate is None else _other_sets(phase.quorate, nodes):
+            phases = list(expectation.phases)
+            phases[index] = replace(phase, quorate=other)
+            yield {"phases": tuple(phases)}
 
 
 def _connections(_: History, expectation: ExpectConnections) -> _Changes:

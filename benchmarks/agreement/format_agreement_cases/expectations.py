@@ -127,9 +127,12 @@ def _about_cluster(draft: Draft, entry: Section, phases: list[tuple[float, float
                 choices["quorate"].append([other for other in draft.hosts if other != host])
             host = draft.any_host()
             choices["ring"].append({host: [host]})
+        opens = draft.rng.choice(("from", "after"))
+        throughout = {"cluster": "ring", opens: _time((start_s + end_s) / 2), "until": _time(end_s)}
         for key, values in choices.items():
             for value in values:
                 yield state | {key: value}
+            yield throughout | {key: draft.rng.choice(values)}
         period = state | {"since": _time(max(start_s - _MARGIN_S, 5))}
         yield period | {"new_rings": 0}
         yield period | {"new_rings": {"at_least": 1}}

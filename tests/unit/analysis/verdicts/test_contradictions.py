@@ -48,7 +48,7 @@ timeline: [{at: 10.5s, link_down: n3}]
 """
 CLUSTER = """\
 traffic: {ring: {corosync: [n1, n2], transport: knet, quorum_device: idle, fencing: pacemaker}}
-timeline: [{at: 15s, link_down: n2}]
+timeline: [{at: 15s, link_down: n2}, {at: 59s, crash: n2}]
 """
 PROGRAMS = """\
 traffic: {ssh: {connections: {n1: 10.77.0.1, n2: 10.77.0.2}, protocol: tcp, port: 22}}
@@ -84,6 +84,9 @@ EXPECTATIONS = {
     CLUSTER: (
         "cluster: ring, at: 14s, ring: whole, quorate: all, links: up, device_vote: all",
         "cluster: ring, at: 14s, since: 10s, new_rings: 0, fenced: none",
+        "cluster: ring, from: 12s, until: 14s, ring: whole, quorate: all, links: up, device_vote: all",
+        "cluster: ring, from: 55s, until: 59s, ring: {n1: n1}, quorate: n1, links: down, new_rings: 0",
+        "cluster: ring, from: 55s, quorate: n1",
         "cluster: ring, at: 58s, ring: split, links: down, device_vote: missing",
         "cluster: ring, at: 58s, ring: {n1: n1, n2: n2}, quorate: n1, fenced: n2",
         "cluster: ring, at: 58s, since: 10s, new_rings: 2, longest_pause: {at_least: 3s, at_most: 20s}",
@@ -101,7 +104,7 @@ SELECTORS = {
     "ExpectTables": {"switch", "at_s"},
     "ExpectQueries": {"hosts", "from_s", "until_s", "dialect", "group", "source"},
     "ExpectReport": {"tool", "cast", "hosts", "peers", "ended_by_s"},
-    "ExpectCluster": {"tool", "at_s", "since_s"},
+    "ExpectCluster": {"tool", "at_s", "throughout"},
     "ExpectConnections": {"name", "at_s", "excepted"},
     "ExpectFound": {"tool", "hosts", "by_s"},
     "ExpectProgram": {"program", "hosts", "from_s", "until_s"},

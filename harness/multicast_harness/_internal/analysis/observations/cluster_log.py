@@ -185,6 +185,11 @@ class ClusterLog:
         rings = self._rings.get((cluster, node), ())
         return tuple(ring.at_s for ring in rings if from_s < ring.at_s <= until_s)
 
+    def change_times_s(self, cluster: int) -> Iterator[float]:
+        """Yield the times at which a node logged a ring, its votes, a reload or a failure, in any order."""
+        for records in (self.records, self._failures, self.reloads, *self._quorum.get(cluster, {}).values()):
+            yield from (record.at_s for record in records if record.tool == cluster)
+
 
 def _find_applied_reloads(records: Iterable[ToolRecord]) -> dict[tuple[int, str], list[float]]:
     """Return the times of the reloads that did not fail, by cluster and node."""

@@ -33,10 +33,13 @@ _MOST_PAIRS = 48
 """The maximum number of node pairs to trace in search of the cause of a cluster's failure."""
 
 
-def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
+def evaluate_cluster(
+    history: History, expectation: ExpectCluster, slack_s: float = 0.0, *, is_exact: bool = False
+) -> Finding:
     """Check that a cluster's corosync ring membership matches the expectation.
 
-    A match within ``slack_s`` of the expected time also passes.
+    A match within ``slack_s`` of the expected time also passes. A match within the guard time makes a
+    failure inconclusive, unless ``is_exact`` is true.
     """
     cluster = expected_cluster(history, expectation)
     at = f"{cluster.name} at {phrases.format_time(expectation.at_s)}"
@@ -53,7 +56,7 @@ def evaluate_cluster(history: History, expectation: ExpectCluster, slack_s: floa
             or _expects_lost_quorum(history, expectation, cluster),
             receivers=everybody,
         )
-    if _matches_near(history, expectation, cluster, history.guard_s):
+    if not is_exact and _matches_near(history, expectation, cluster, history.guard_s):
         got = f"{got}, but the ring changed too close to that time for a reliable result"
         return Finding(status=Status.INCONCLUSIVE, expected=expected, got=got)
     losses = [] if expectation.whole is False else _relevant_losses(history, cluster, expectation.at_s)

@@ -113,22 +113,27 @@ def describe_queue_overflow(history: History, slack_s: float) -> str:
 
 
 def describe_token_timeout(history: History, expectation: Expectation, slack_s: float) -> str:
-    """Return a message if a scheduling delay on the test host could have broken a corosync ring.
+    """Return a message if a scheduling delay on the test host could have broken a corosync ring or link.
 
     Otherwise, return an empty string.
     """
     if not isinstance(expectation, ExpectCluster):
         return ""
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
+    from multicast_harness._internal.plan.workloads.knet import link_timers  # noqa: PLC0415
 
     cluster = next(
         planned_tool for planned_tool in history.plan.tools if planned_tool.number == expectation.tool
     )
     assert isinstance(cluster, PlanCorosync)
-    if slack_s < cluster.token_s:
+    timer, timeout_s = "corosync token", cluster.token_s
+    if expectation.throughout and expectation.links_up and slack_s < timeout_s:
+        timers_s = (link_timers(cluster, link) for link in cluster.knet.links)
+        timer, timeout_s = "kronosnet ping", min(ping_timeout_s for _, ping_timeout_s in timers_s)
+    if slack_s < timeout_s:
         return ""
-    timeout = phrases.format_time(cluster.token_s)
-    return f"{scheduling_delay(slack_s)}, which is enough to trigger the corosync token timeout of {timeout}"
+    timeout = phrases.format_time(timeout_s)
+    return f"{scheduling_delay(slack_s)}, which is enough to trigger the {timer} timeout of {timeout}"
 
 
 def end_time_s(expectation: Expectation) -> float:

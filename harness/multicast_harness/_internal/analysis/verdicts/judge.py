@@ -167,9 +167,9 @@ def _find(  # noqa: C901, PLR0911, PLR0912  one return per kind of expectation
         case ExpectReport():
             return evaluate_report(history, expectation, slack_s)
         case ExpectCluster():
-            from .outages import evaluate_with_outages  # noqa: PLC0415  most plans have no cluster
+            from .cluster_periods import evaluate_cluster_expectation  # noqa: PLC0415  most plans have no cluster
 
-            return evaluate_with_outages(history, expectation, slack_s)
+            return evaluate_cluster_expectation(history, expectation, slack_s)
         case ExpectConnections():
             return evaluate_connections(history, expectation)
         case ExpectProgram():

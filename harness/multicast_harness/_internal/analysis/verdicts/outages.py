@@ -59,7 +59,28 @@ class Check:
 
 def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
     """Evaluate all parts of a cluster expectation: membership, quorum, pauses, fencing and links."""
-    finding = _evaluate_parts(history, expectation, slack_s)
+    cluster = expected_cluster(history, expectation)
+    checks = list(_checks(history, expectation, cluster, slack_s))
+    checks += _redundancy(history, expectation, cluster, slack_s)
+    finding = _combine(history, expectation, evaluate_cluster(history, expectation, slack_s), checks)
+    return _with_own_token(history, expectation, finding)
+
+
+def evaluate_state(history: History, expectation: ExpectCluster, slack_s: float = 0.0) -> Finding:
+    """Evaluate only the state at the expectation's time, which may be the very time of a change."""
+    cluster, at_s = expected_cluster(history, expectation), expectation.at_s
+    checks = []
+    if expectation.links_up:
+        checks.append(_links(history, cluster, at_s, slack_s, is_exact=True))
+    elif expectation.link_down:
+        checks.append(_link_down(history, cluster, at_s))
+    if expectation.device_votes is not None:
+        checks += _device_vote(history, cluster, at_s, is_expected=expectation.device_votes)
+    finding = evaluate_cluster(history, expectation, slack_s, is_exact=True)
+    return _with_own_token(history, expectation, _combine(history, expectation, finding, checks))
+
+
+def _with_own_token(history: History, expectation: ExpectCluster, finding: Finding) -> Finding:
     plan = history.plan
     if finding.status is not Status.FAILED or not (
         plan.linux_hosts or any(host.firewall for host in plan.hosts)
@@ -71,11 +92,9 @@ def evaluate_with_outages(history: History, expectation: ExpectCluster, slack_s:
     return replace(finding, cause=f"{finding.cause} {own_token}".strip())
 
 
-def _evaluate_parts(history: History, expectation: ExpectCluster, slack_s: float) -> Finding:
-    finding = evaluate_cluster(history, expectation, slack_s)
+def _combine(history: History, expectation: ExpectCluster, finding: Finding, checks: list[Check]) -> Finding:
+    """Add the results of the other checks to the result for membership and quorum."""
     cluster = expected_cluster(history, expectation)
-    checks = list(_checks(history, expectation, cluster, slack_s))
-    checks += _redundancy(history, expectation, cluster, slack_s)
     if not checks:
         return finding
     at = f"{cluster.name} at {phrases.format_time(expectation.at_s)}: "
@@ -175,9 +194,11 @@ def _device_vote(
 
         current = history.clusters.as_configured(cluster, at_s)
         got = f"the quorum device gives no vote to {phrases.listed(nodes)}"
-        check = replace(check, note=f"{got}. {explain_device_vote(history, current, nodes[0], at_s)}")
+        cause = explain_device_vote(history, current, nodes[0], at_s)
+        check = replace(check, note=f"{got}. {cause}")
         problem = f"lacks the vote of its quorum device at {phrases.format_time(at_s)}"
-        yield replace(check, status=Status.FAILED, got=got, problem=problem) if is_expected else check
+        failed = replace(check, status=Status.FAILED, got=got, problem=problem, cause=cause)
+        yield failed if is_expected else check
     elif is_expected is None:
         return
     elif any(history.clusters.quorum(cluster.number, node, at_s) is None for node in running):
@@ -207,7 +228,9 @@ def _link_down(history: History, cluster: PlanCorosync, at_s: float) -> Check:
     return replace(check, status=Status.FAILED, got="all kronosnet links are up", problem=problem)
 
 
-def _links(history: History, cluster: PlanCorosync, at_s: float, slack_s: float) -> Check:
+def _links(
+    history: History, cluster: PlanCorosync, at_s: float, slack_s: float, *, is_exact: bool = False
+) -> Check:
     """Check that all links are up. A match within ``slack_s`` of the expected time also passes."""
 
     def are_up_within(margin_s: float) -> bool:
@@ -231,7 +254,7 @@ def _links(history: History, cluster: PlanCorosync, at_s: float, slack_s: float)
     if not down or (slack_s and are_up_within(slack_s)):
         return check
     got = "; ".join(f"kronosnet {text}" for text in describe_down_links(down))
-    if are_up_within(history.guard_s):
+    if not is_exact and are_up_within(history.guard_s):
         got = f"{got}, but a link changed too close to that time for a reliable result"
         return replace(check, status=Status.INCONCLUSIVE, got=got)
     from ..explanation.trace import explain_down_link  # noqa: PLC0415  only needed for failures
@@ -304,7 +327,7 @@ def _stall(
         replace(pause, until_s=at_s, is_open=False) if pause.until_s > at_s else pause
         for pause in observed.pauses_between(0.0, at_s)
     ]
-    is_window = expectation.new_rings is not None or expectation.since_s > 0
+    is_window = expectation.new_rings is not None or expectation.since_s > 0 or expectation.throughout
     since_s = expectation.since_s + observed.regular_s if is_window else at_s
     current = [pause for pause in pauses if pause.until_s >= min(since_s, observed.end_s)]
     worst = max(current, key=lambda pause: pause.length_s, default=None)

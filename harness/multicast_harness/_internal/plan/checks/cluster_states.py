@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from multicast_harness._internal.scenario.sections.expectations import ClusterState
 from multicast_harness._internal.scenario.sections.fencing import PauseBounds
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from multicast_harness._internal.site.cluster import Transport
 from ..resolve.names import Loc
+from ..types.expected import INSTANT_S, ClusterPhase
 from ..types.model import UNBOUNDED, ExpectCluster, Origin
 from ..types.outages import is_running
 from ..workloads.corosync import PlanCorosync
@@ -21,32 +24,21 @@ class ClusterReader(Reader):
         """Resolve a cluster expectation. Return None if the expectation is invalid."""
         before = len(self.mistakes)
         tool = self.streams.tool(written.cluster, (*loc, "cluster"), self.mistakes)
-        at_s = self.moments.at_s(written.at, (*loc, "at"))
-        if (
-            tool is None
-            or at_s is None
-            or not self.moments.check_within_duration(at_s, (*loc, "at"), self.duration_s)
-        ):
+        at_s = self._end_s(written, loc)
+        if tool is None or at_s is None:
             return None
         if not isinstance(tool, PlanCorosync):
             self.mistakes.add(
                 (*loc, "cluster"), f"{tool.name} runs {tool.program}, which does not form a cluster"
             )
             return None
-        since_s = 0.0
-        if written.since is not None:
-            since_s = self.moments.at_s(written.since, (*loc, "since")) or 0.0
-            if since_s >= at_s:
-                self.mistakes.add(
-                    (*loc, "since"),
-                    f'"since" ({seconds(since_s)}) must be earlier than "at" ({seconds(at_s)})',
-                )
-        members = None
-        if isinstance(written.ring, dict):
-            members = tuple(self._members(tool, written.ring, (*loc, "ring"), at_s))
-        quorate = written.quorate
-        if quorate is not None:
-            quorate = self._nodes(tool, quorate, (*loc, "quorate"), at_s)
+        is_period = written.at is None
+        if is_period and written.until is None:
+            at_s = min(at_s, tool.stop_s)
+        since_s = self._start_s(written, loc, tool, at_s)
+        if is_period and len(self.mistakes) > before:
+            return None
+        last = self._phase(tool, written, loc, at_s, at_s - INSTANT_S if is_period else at_s)
         pause_s = self._pause(tool, written.longest_pause, (*loc, "longest_pause"))
         fenced = self._fenced(tool, written.fenced, (*loc, "fenced"), at_s)
         if (pause_s is not None or fenced is not None) and not (
@@ -64,8 +56,8 @@ class ClusterReader(Reader):
             tool=tool.number,
             at_s=at_s,
             whole=written.ring == "whole" if isinstance(written.ring, str) else None,
-            members=members,
-            quorate=quorate,
+            members=last.members,
+            quorate=last.quorate,
             since_s=since_s,
             new_rings=bounds(written.new_rings),
             longest_pause_s=pause_s,
@@ -73,7 +65,57 @@ class ClusterReader(Reader):
             links_up=written.links == "up",
             link_down=written.links == "down",
             device_votes=None if written.device_vote is None else written.device_vote == "all",
+            throughout=is_period,
+            phases=tuple(self._earlier_phases(tool, written, loc, since_s, at_s)) if is_period else (),
         )
+
+    def _end_s(self, written: ClusterState, loc: Loc) -> float | None:
+        """Return the time of the check or the end of the period. Return None if it is invalid."""
+        key, moment = ("until", written.until) if written.at is None else ("at", written.at)
+        if moment is None:
+            return self.duration_s
+        at_s = self.moments.at_s(moment, (*loc, key))
+        is_valid = at_s is not None and self.moments.check_within_duration(at_s, (*loc, key), self.duration_s)
+        return at_s if is_valid else None
+
+    def _start_s(self, written: ClusterState, loc: Loc, tool: PlanCorosync, end_s: float) -> float:
+        """Return the start of the period, or the time from which the counters apply."""
+        key, moment = written.opens or ("since", written.since)
+        if moment is None:
+            return 0.0
+        start_s = self.moments.at_s(moment, (*loc, key)) or 0.0
+        if start_s >= end_s:
+            end = "the end of the period" if written.at is None else '"at"'
+            self.mistakes.add(
+                (*loc, key), f'"{key}" ({seconds(start_s)}) must be earlier than {end} ({seconds(end_s)})'
+            )
+        elif written.at is None and not (tool.start_s <= start_s and end_s <= tool.stop_s):
+            running = f"from {seconds(tool.start_s)} until {seconds(tool.stop_s)}"
+            self.mistakes.add((*loc, key), f"{tool.name} runs only {running}; shorten the period")
+        return start_s
+
+    def _earlier_phases(
+        self, tool: PlanCorosync, written: ClusterState, loc: Loc, from_s: float, until_s: float
+    ) -> Iterator[ClusterPhase]:
+        """Yield a phase for each time in a period at which a step stops or starts a node."""
+        edges_s: set[float] = set()
+        for node in tool.hosts:
+            for outage in self.outages.get(node, ()):
+                edges_s.update((outage.from_s, outage.until_s))
+        for edge_s in sorted(edges_s):
+            if from_s < edge_s < until_s:
+                yield self._phase(tool, written, loc, edge_s, edge_s - INSTANT_S)
+
+    def _phase(
+        self, tool: PlanCorosync, written: ClusterState, loc: Loc, until_s: float, at_s: float
+    ) -> ClusterPhase:
+        """Resolve ``ring`` and ``quorate`` for the nodes that are running at ``at_s``."""
+        members = quorate = None
+        if isinstance(written.ring, dict):
+            members = tuple(self._members(tool, written.ring, (*loc, "ring"), at_s))
+        if written.quorate is not None:
+            quorate = self._nodes(tool, written.quorate, (*loc, "quorate"), at_s)
+        return ClusterPhase(until_s=until_s, members=members, quorate=quorate)
 
     def _check_links(self, tool: PlanCorosync, loc: Loc, at_s: float) -> None:
         if Transport.KNET not in tool.transports:

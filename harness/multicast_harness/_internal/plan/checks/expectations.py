@@ -63,6 +63,8 @@ from .reader import Reader
 from .reports import ReportReader, bounds
 from .tables import TableReader
 
+_CLUSTER_PERIOD_S = 60.0
+"""The length of a cluster's period if the scenario has neither ``until`` nor ``duration``."""
 DEFAULT_WINDOW_DATAGRAMS = 10
 """The number of datagrams per sender that are evaluated if an expectation has no end time."""
 
@@ -117,7 +119,10 @@ class Expectations:
         for index, written in enumerate(self._variant.scenario.expect):
             loc: Loc = ("expect", index)
             if isinstance(written, SwitchState | RouterState | ClusterState | Connects):
-                latest_s = max(latest_s, self._moments.at_s(written.at, (*loc, "at")) or 0.0)
+                if written.at is not None:
+                    latest_s = max(latest_s, self._moments.at_s(written.at, (*loc, "at")) or 0.0)
+                elif isinstance(written, ClusterState):
+                    latest_s = max(latest_s, self._end_s(written, loc, 0.0, _CLUSTER_PERIOD_S))
                 continue
             if isinstance(written, Prints | NeverPrints | Exits):
                 latest_s = max(latest_s, program_window(written, loc, self._moments)[1] or 0.0)

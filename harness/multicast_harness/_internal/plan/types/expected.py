@@ -14,6 +14,8 @@ from .programs import ProgramCheck
 
 UNBOUNDED = 1_000_000_000
 """The placeholder upper bound for a probe tool statistic when the expectation sets no upper limit."""
+INSTANT_S = 1e-6
+"""The distance from a time to the instant just before it."""
 
 
 class Audience(Enum):
@@ -203,8 +205,17 @@ class ExpectReport:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterPhase:
+    """The nodes that a period expects before ``until_s``, at which a step stops or starts a node."""
+
+    until_s: float
+    members: tuple[tuple[str, tuple[str, ...]], ...] | None
+    quorate: tuple[str, ...] | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ExpectCluster:
-    """The expected Totem ring membership of a cluster at a given time.
+    """The expected Totem ring membership of a cluster at a given time, or throughout a period.
 
     ``whole`` specifies whether all nodes must be in one ring. ``members`` maps a node to the members of its
     ring. ``quorate`` lists the nodes that have quorum. ``new_rings`` bounds the total number of ring changes
@@ -212,6 +223,9 @@ class ExpectCluster:
     ``fenced`` lists the nodes that are fenced. Fields that are None are not checked. ``links_up`` requires
     every kronosnet link to be up between the running nodes, and ``link_down`` requires the opposite.
     ``device_votes`` specifies whether every running node has the vote of the quorum device.
+
+    If ``throughout`` is true, the state must hold from ``since_s`` until just before ``at_s``. ``members``
+    and ``quorate`` then apply after the last of the ``phases``, because "all" means the running nodes.
     """
 
     where: Origin
@@ -227,6 +241,28 @@ class ExpectCluster:
     links_up: bool = optional(False)
     link_down: bool = optional(False)
     device_votes: bool | None = optional(None)
+    throughout: bool = optional(False)
+    phases: tuple[ClusterPhase, ...] = optional(())
+
+    @property
+    def last_s(self) -> float:
+        """The last time at which the state is checked. A step at the end of a period is outside it."""
+        return self.at_s - INSTANT_S if self.throughout else self.at_s
+
+    def state_at(self, at_s: float) -> ExpectCluster:
+        """Return an expectation of the state at one time, without the counters."""
+        nodes = next((phase for phase in self.phases if at_s < phase.until_s), self)
+        return ExpectCluster(
+            where=self.where,
+            tool=self.tool,
+            at_s=at_s,
+            whole=self.whole,
+            members=nodes.members,
+            quorate=nodes.quorate,
+            links_up=self.links_up,
+            link_down=self.link_down,
+            device_votes=self.device_votes,
+        )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

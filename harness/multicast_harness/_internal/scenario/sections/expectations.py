@@ -423,17 +423,21 @@ class Reports(Strict):
         return self
 
 
-class ClusterState(Strict):
-    """The expected membership and quorum of a cluster at a given time, and its outages until then."""
+class ClusterState(Window):
+    """The expected state and outages of a cluster, either at a given time or throughout a period."""
 
     elsewhere: ClassVar[Mapping[str, str]] = {
+        "from_": 'use "from" instead',
         "members": 'use "ring" instead, with whole, split, or the members that each node sees',
         "deliver": 'to check message loss, add a separate "reports" expectation for the cluster',
         "fencing": 'use "fenced" here, and set "fencing" on the cluster under traffic',
     }
 
     cluster: Name = Field(description="The name of the cluster, as defined under traffic.")
-    at: TimeExpression = Field(description="The time at which the state is checked.")
+    at: TimeExpression | None = Field(None, description="The time at which the state is checked.")
+    from_: TimeExpression | None = Field(
+        None, alias="from", description="The start of a period throughout which the state must hold."
+    )
     ring: Literal["whole", "split"] | dict[str, HostSelection] | None = Field(
         None,
         description=(
@@ -453,11 +457,11 @@ class ClusterState(Strict):
         None, description="Whether all running nodes have the vote of the quorum device, or one lacks it."
     )
     since: TimeExpression | None = Field(
-        None, description="The time from which new_rings, longest_pause and fenced apply."
+        None, description='With "at", the time from which new_rings, longest_pause and fenced apply.'
     )
     new_rings: IntegerBounds | None = Field(
         None,
-        description='The number of times that any node changed its ring after the time given in "since".',
+        description='The number of times that any node changed its ring after "from" or "since".',
     )
     longest_pause: PauseSetting | None = Field(
         None, description="The longest time for which a node may deliver no messages, or bounds on that time."
@@ -465,7 +469,16 @@ class ClusterState(Strict):
     fenced: HostSelection | None = Field(
         None, description='The nodes that the cluster\'s fencing policy resets, or "none".'
     )
-    why: str | None = Field(None, description="An explanation to show in the report.")
+
+    @model_validator(mode="after")
+    def _check_times(self) -> Self:
+        if self.at is not None and (self.opens is not None or self.until is not None):
+            raise ValueError('"at" checks one time, and "from" and "until" check a period; use only one form')
+        if self.at is None and self.since is not None:
+            raise ValueError('"since" requires "at"; to check a period, use "from" instead of "since"')
+        if self.at is None and self.opens is None:
+            raise ValueError('missing key "at" or "from"; add "at" for one time, or "from" for a period')
+        return self
 
     @model_validator(mode="after")
     def _require_a_check(self) -> Self:
@@ -476,10 +489,13 @@ class ClusterState(Strict):
                 "this expectation checks nothing; add ring, quorate, links, device_vote, new_rings, "
                 "longest_pause or fenced"
             )
-        if self.since is None and self.new_rings is not None:
+        if self.since is None and self.opens is None and self.new_rings is not None:
             raise ValueError('"new_rings" requires "since", the time from which rings are counted')
         if self.since is not None and not has_window:
-            raise ValueError('"since" has no effect here; add new_rings, longest_pause or fenced')
+            raise ValueError(
+                '"since" has no effect here; add new_rings, longest_pause or fenced, or use "from" and '
+                '"until" to require the state throughout a period'
+            )
         return self
 
 

@@ -28,10 +28,10 @@ from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.quorum_rules import device_config
 from multicast_harness._internal.site.cluster import Transport
 from ..availability import Availability, Period, clipped
+from ..cluster_periods import evaluate_cluster_expectation
 from ..filters.tokens import has_stateful_token_filter
 from ..host_load import end_time_s
 from ..model import Status, Verdict
-from ..outages import evaluate_with_outages
 from .random_outcomes import HEAVY_LOSS, lossy_periods, snooping_configurations
 
 _DETECTION_TOKENS = 2.2
@@ -108,7 +108,7 @@ class ClusterRaces:
             subject = "tracked-token"
         elif clipped(self._lossy_periods(), *window):
             subject = "lossy-link"
-        elif _counts_rings(expectation) and clipped(self._short_outages, *window):
+        elif _sees_short_outages(expectation) and clipped(self._short_outages, *window):
             subject = "short-outage"
         elif _depends_on_votes(expectation) and clipped(self._device_order_periods(), *window):
             subject = "device-order"
@@ -176,7 +176,9 @@ class ClusterRaces:
         for formed_s, until_s in self._device_waits():
             # A short wait ends with a retry of qnetd, and a long wait with a missed heartbeat.
             shift_s = min(device.heartbeat_s, 2 * (until_s - formed_s))
-            if _depends_on_votes(expectation) and formed_s <= expectation.at_s <= until_s + shift_s:
+            first_s = expectation.since_s if expectation.throughout else expectation.at_s
+            is_checked = formed_s <= expectation.at_s and first_s <= until_s + shift_s
+            if is_checked and _depends_on_votes(expectation):
                 return True
             is_measured = formed_s - self._detection_s <= expectation.at_s and expectation.since_s <= until_s
             if is_measured and self._is_near_pause_bound(expectation, verdict, shift_s):
@@ -328,12 +330,12 @@ class ClusterRaces:
     def _is_near_event(self, expectation: ExpectCluster, verdict: Verdict) -> bool:
         """Return whether the verdict is reversed if the events around its times occur sooner or later."""
         shifted = [replace(expectation, at_s=at_s) for at_s in self._shifted_times_s(expectation.at_s)]
-        if expectation.new_rings is not None:
+        if expectation.new_rings is not None or expectation.throughout:
             shifted += [
                 replace(expectation, since_s=at_s) for at_s in self._shifted_times_s(expectation.since_s)
             ]
         opposite = Status.FAILED if verdict.status is Status.PASSED else Status.PASSED
-        return any(evaluate_with_outages(self._history, item).status is opposite for item in shifted)
+        return any(evaluate_cluster_expectation(self._history, item).status is opposite for item in shifted)
 
     def _shifted_times_s(self, at_s: float) -> Iterator[float]:
         """Yield the times whose state corosync could have at ``at_s``. No event moves across a step."""
@@ -385,17 +387,19 @@ def _start_time_s(expectation: Expectation) -> float:
     """Return the start of the period that an expectation about a cluster evaluates."""
     if not isinstance(expectation, ExpectCluster):
         return 0.0
-    if expectation.new_rings is None and expectation.longest_pause_s is None and expectation.fenced is None:
-        return expectation.at_s
-    return expectation.since_s
+    counters = (expectation.new_rings, expectation.longest_pause_s, expectation.fenced)
+    has_window = expectation.throughout or any(counter is not None for counter in counters)
+    return expectation.since_s if has_window else expectation.at_s
 
 
 def _has_time(sorted_times_s: list[float], after_s: float, until_s: float) -> bool:
     return bisect_right(sorted_times_s, after_s) < bisect_right(sorted_times_s, until_s)
 
 
-def _counts_rings(expectation: Expectation) -> bool:
-    return isinstance(expectation, ExpectCluster) and expectation.new_rings is not None
+def _sees_short_outages(expectation: Expectation) -> bool:
+    if not isinstance(expectation, ExpectCluster):
+        return False
+    return expectation.throughout or expectation.new_rings is not None
 
 
 def _depends_on_membership(expectation: Expectation) -> bool:
