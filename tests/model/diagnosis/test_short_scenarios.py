@@ -7,15 +7,16 @@ import multicast_harness as mcast
 import pytest
 import yaml
 from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.case import run
+from multicast_harness._internal.case import run, scenario_writer
 from multicast_harness._internal.case.regression import NoScenarioError
 from multicast_harness._internal.case.shrinking.check import observe_behaviour
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.health.observation import observe
-from multicast_harness._internal.plan.build import build_all
+from multicast_harness._internal.plan.build import build, build_all
 from multicast_harness._internal.scenario.source import parse, to_data
+from multicast_harness._internal.testing.scenario_check import FailedCheckError
 
 from support.sites.collected_sites import write_site
 from support.sites.symptom_sites import Evidence, Fault, switch_file, write_case
@@ -52,10 +53,23 @@ def test_only_the_responsible_rule_remains_and_the_control_needs_it(tmp_path):
     assert SSH not in text
 
     sections = to_data(parse(text, Path("case.scenario.yaml")))
-    assert observe_behaviour(sections, "model").drops
+    assert observe_behaviour(sections).drops
     del sections["network"]["nodes"]["n3"]["firewall"]
     sections["variants"]["fault"]["expect"] = sections["variants"]["fix"]["expect"]
-    assert observe_behaviour(sections, "model") is None
+    with pytest.raises(FailedCheckError):
+        observe_behaviour(sections)
+
+
+def test_whole_site_is_written_with_a_warning_if_shrinking_crashes(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(scenario_writer, "shrink_network", lambda *_: {}["state"])
+    site, file = (
+        write_site(tmp_path / "site", [(1, 2), (3,)], {3: firewall(SSH, DROP)}),
+        tmp_path / "a.scenario.yaml",
+    )
+    assert execute(["diagnose", str(site), "--no-lab", "--write-scenario", str(file)]) is ExitCode.FAILED
+    assert "KeyError" in capsys.readouterr().err
+    assert SSH in file.read_text()
+    assert execute(["predict", str(file)]) is ExitCode.PASSED
 
 
 def test_wrong_vlan_has_a_scenario_although_one_direction_still_arrives(tmp_path, monkeypatch):
@@ -75,6 +89,11 @@ def test_missing_querier_is_reproduced_by_snooping_and_not_by_a_filter(tmp_path)
     case = diagnose(folder)
     assert case.report.causes[0].key == "snooping-without-querier"
     assert AssumptionCode.SNOOPING_STATE in {entry.code for entry in case.report.assumptions}
+    # The fix is a unicast transport, but its control must last until the memberships expire.
+    (file := tmp_path / "case.scenario.yaml").write_text(case.as_scenario(shrink=False))
+    fix = mcast.load_scenario(file, "fix")
+    assert (fix.fixes, build(fix).tools[0].transport) == ("fault", "udpu")
+    assert [control.state for control in mcast.predict(fix).outcome.review.controls] == ["violated"]
 
     filtered = diagnose(write_case(tmp_path / "provider", provider, Evidence(provider)))
     assert filtered.simulation.filtered is not None

@@ -20,6 +20,8 @@ def test_scenario_contains_the_setting_that_the_patch_writes(tmp_path):
     case = mcast.diagnose_case(write_site(tmp_path / "site", pause(0, 9, logged_s=9, leaves=True)), lab=False)
     (patch,) = case.change.edits
     (token,) = (line.strip() for hunk in patch.hunks for line in hunk.added if "token:" in line)
-    (cluster,) = passing_variants(case, tmp_path)["fix"]["traffic"].values()
+    fix = passing_variants(case, tmp_path)["fix"]
+    assert (fix["fixes"], "timeline" in fix) == ("fault", False)  # although the ring forms more slowly
+    (cluster,) = fix["traffic"].values()
     assert token in cluster["config"]
     assert token.split()[-1] in case.report.summary.action

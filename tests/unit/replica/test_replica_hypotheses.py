@@ -6,6 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 from multicast_harness._internal.case.replica.description import describe_untested
+from multicast_harness._internal.case.shrinking.hosts import _with_lab_defaults
 from multicast_harness._internal.diagnosis.topics.hosts.link_directions import Delivery, Direction
 from multicast_harness._internal.health.symptom import Symptom
 from multicast_harness._internal.replica.cluster_scenario import (
@@ -79,6 +80,15 @@ def test_every_injection_and_its_removal_can_be_planned(kind):
     fault, fix = (plan_of(scenario.sections((), restarts=False), variant) for variant in (FAULT, FIX))
     assert min(action.at_s for action in fault.actions) == scenario.fault_s
     assert max(action.at_s for action in fix.actions) <= scenario.observed_s + 1
+
+
+def test_shrinking_keeps_an_injected_device_that_has_no_recorded_state():
+    hypothesis = next(each for each in hypotheses(SPLIT, "udp") if each.kind is HypothesisKind.FOREIGN_DEVICE)
+    replica = cluster("udp")
+    whole = ClusterScenario(replica, Onset(injection=hypothesis), is_installed=True).sections(())
+    short = _with_lab_defaults(whole, replica)
+    assert hypothesis.nodes.items() <= short["network"]["nodes"].items()
+    assert plan_of(short, FAULT).actions
 
 
 def test_hypotheses_whose_runs_stall_are_reported():

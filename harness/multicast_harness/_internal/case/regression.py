@@ -27,7 +27,6 @@ from .forecast import (
     cluster_of,
     depends_on_snooping,
     healthy_expectations,
-    until,
 )
 from .lab_errors import describe_error
 from .model_coverage import unfixed_faults
@@ -58,8 +57,8 @@ def regression_scenario(
 ) -> Section:
     """Return a scenario that passes only if the fault produces its symptom and the fix removes the symptom.
 
-    Raises NoScenarioError unless the model shows the symptom, contains every probable cause and every part
-    of the fix, and is healthy with the fix.
+    Raises NoScenarioError unless the model shows the symptom, and contains every probable cause and every
+    part of the fix.
     """
     failing, conditions = modelled_fault(simulation, reading)
     is_filtered = conditions.network is UnknownNetwork.DROPS
@@ -73,7 +72,7 @@ def regression_scenario(
         )
     if failing is None:
         raise NoScenarioError(f"the model does not reproduce the symptom. {simulation.reproduction.text}")
-    fixed = None if fix is None else _healthy_variant(failing, fix, site, replays=replays)
+    fixed = None if fix is None else _fixed_network(failing, fix, site, replays=replays)
     if fix is None or fixed is None:
         raise NoScenarioError(
             "no fix for the diagnosed cause was verified in the model; use mcast import to write the faulty "
@@ -92,11 +91,12 @@ def regression_scenario(
     )
 
 
-def format_scenario(sections: Section) -> str:
-    """Return the text of a scenario file. The fault and the fix precede the long sections."""
+def format_scenario(sections: Section, note: str = "") -> str:
+    """Return the text of a scenario file, with a comment. The variants precede the long sections."""
     main = {key: value for key, value in sections.items() if key not in _LAST_KEYS}
     last = {key: sections[key] for key in _LAST_KEYS if sections.get(key)}
-    return f"{MARK}\n{dump_scenario(main | last)}"
+    comment = f"# Note: {note}\n" if note else ""
+    return f"{MARK}\n{comment}{dump_scenario(main | last)}"
 
 
 def without_empty(entry: Mapping[str, object]) -> Section:
@@ -112,8 +112,8 @@ def fixed_causes(fix: ChosenFix, superseded: Collection[str] = ()) -> str:
     return "; in addition, ".join(titles) if len(titles) > 1 else ""
 
 
-def _healthy_variant(failing: Forecast, fix: ChosenFix, site: Site, *, replays: bool) -> LoadedVariant | None:
-    """Return the network with a fix, or None unless it outlasts all snooping timers in the model."""
+def _fixed_network(failing: Forecast, fix: ChosenFix, site: Site, *, replays: bool) -> LoadedVariant | None:
+    """Return the network with a fix, or None if the model cannot apply the fix."""
     from .fix_variant import fixed_variant, omitted_part  # noqa: PLC0415  loads the change check
 
     try:
@@ -123,19 +123,19 @@ def _healthy_variant(failing: Forecast, fix: ChosenFix, site: Site, *, replays: 
         raise NoScenarioError(f"the model cannot use the fixed network: {describe_error(error)}") from error
     if omitted is not None:
         raise NoScenarioError(f"the model cannot test this part of the fix: {omitted.fix.text}")
-    if fixed is None:
-        return None
-    plan = build(fixed)
-    fixed = until(fixed, plan, LONG_S if depends_on_snooping(plan) else SHORT_S)
-    return fixed if is_healthy(build(fixed), TimedBatch(math.inf, lambda _: None)) else None
+    return fixed
 
 
 def _sections(title: str, failing: Forecast, fixed: LoadedVariant, about: str, *, is_stall: bool) -> Section:
     """Return the scenario for a failing network and its fixed variant, which ``about`` describes."""
-    base, fixed_s = scenario_sections(failing.variant), build(fixed).duration_s
+    base = scenario_sections(failing.variant)
+    # The fix must outlast its own snooping timers, and its control must last until the fault appears.
+    fixed_s = max((LONG_S if depends_on_snooping(build(fixed)) else SHORT_S) + 1, failing.plan.duration_s)
     expected = _symptom(failing, is_stall=is_stall)
     fault: Data = {"role": FAULT, "about": f"{failing.describe()}.", "expect": [expected]}
-    fix: dict[str, Data] = {"role": FIX, "about": about, "duration": duration(fixed_s)}
+    fix: dict[str, Data] = {"fixes": FAULT, "about": about}
+    if fixed_s > failing.plan.duration_s:
+        fix["duration"] = duration(fixed_s)
     fix |= variant_changes(base, scenario_sections(fixed))
     fix["expect"] = healthy_expectations(failing.plan, fixed_s - 1)
     tree = to_data(failing.variant.tree)

@@ -94,13 +94,20 @@ class Case:
 
         return case_page(self.report)
 
-    def as_scenario(self, *, shrink: bool = True, on_progress: OnProgress = lambda _: None) -> str:
+    def as_scenario(
+        self,
+        *,
+        shrink: bool = True,
+        on_progress: OnProgress = lambda _: None,
+        on_warning: Callable[[str], None] = lambda _: None,
+    ) -> str:
         """Return the text of a scenario with the variants ``fault`` and ``fix``.
 
-        Raises HarnessError unless the model or a replica reproduces the reported cause, and is healthy with
-        the fix. The scenario of a replica is run in a lab before it is returned. The scenario of a past
+        Raises HarnessError unless the model or a replica reproduces the reported cause, both variants pass,
+        and the control proves the fix. The scenario of a replica is checked in a lab. The scenario of a past
         incident has a variant ``fix`` only if the fix of the case survives the replay. With ``shrink``,
-        further runs remove the settings that the fault and the fix do not need.
+        further runs remove the settings that the fault and the fix do not need. If that fails, the scenario
+        contains the whole site, and ``on_warning`` receives the reason.
         """
         from .scenario_writer import ScenarioWriter  # noqa: PLC0415  loads the lab code
 
@@ -114,6 +121,7 @@ class Case:
             fix=self.fix,
             shrinks=shrink,
             on_progress=on_progress,
+            on_warning=on_warning,
         )
         return writer.write()
 

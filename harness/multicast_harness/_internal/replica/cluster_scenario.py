@@ -120,7 +120,7 @@ class ClusterScenario:
         timeline = BlockList(self._fault_steps(states))
         if fix is not None:
             end_s = self.restarted_s if restarts else self.recovered_s
-            variants[FIX] = {"role": FIX, "duration": duration(end_s + 1)}
+            variants[FIX] = {"fixes": FAULT, "duration": duration(end_s + 1)}
             fix_timeline = BlockList(self._fix_steps(states, fix, restarts=restarts))
             if fix_timeline:
                 variants[FIX]["timeline"] = fix_timeline

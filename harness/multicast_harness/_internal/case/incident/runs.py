@@ -43,11 +43,17 @@ class ReplaySetup:
     has_margin: bool = False
     assumed_fencing: str = ""
     """The assumption with which the fencing policy was fitted to the logs."""
+    min_start_s: float = 0.0
+
+    @property
+    def start_s(self) -> float:
+        """The time of the first step. The cluster has formed by then."""
+        return max(self.min_start_s, self.network.audited.fails_at_s)
 
     @property
     def timetable(self) -> Timetable:
         """The steps of the script."""
-        return Timetable(self.script, self.network, self.clock, has_margin=self.has_margin)
+        return Timetable(self.script, self.network, self.clock, self.start_s, has_margin=self.has_margin)
 
     @property
     def end_s(self) -> float:

@@ -2,59 +2,63 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.valid_draft import validate_text
+from multicast_harness._internal.scenario.source.duration import parse as parse_duration
 from multicast_harness._internal.search.audit.reproduction import lab_speed
+from multicast_harness._internal.testing.scenario_check import ScenarioCheck
 from multicast_harness._internal.testing.scenario_data import (
     BlockList,
     OneLine,
     variant_changes,
 )
-from multicast_harness._internal.testing.trial import TimedBatch, duration
+from multicast_harness._internal.testing.trial import duration
 from ..fix_variant import file_edits
-from ..lab_errors import describe_error
 from ..proposals import ChosenFix
 from ..regression import FAULT, FIX, NoScenarioError, format_scenario
 from ..replica.scenario import passing_expectations
 from .remedies import RemedyTrial
-from .runs import MODEL, ReplayRun, ReplaySetup, predict_setup
+from .runs import MODEL, ReplayRun, ReplaySetup
 
 _Section = dict[str, Any]
 
 
 def incident_scenario(
     fault: ReplayRun, remedy: RemedyTrial | None, chosen: ChosenFix | None, site: Site
-) -> _Section:
-    """Return a scenario whose expectations the runs have met. Raises NoScenarioError.
+) -> tuple[_Section, ScenarioCheck]:
+    """Return a scenario whose expectations the runs have met, and its check. Raises HarnessError.
 
     ``remedy`` is the trial of the ``chosen`` fix, if that fix has survived the replay.
     """
     setup, trigger = fault.setup, fault.setup.script.trigger
     is_for_lab = fault.backend != MODEL
-    sections = setup.sections(is_for_lab=is_for_lab)
-    timeline = sections.pop("timeline")
     symptoms = _met(fault, list(_symptoms(fault)))
     if not symptoms:
         raise NoScenarioError(f"no expectation can express the incident: {fault.effect}")
-    variants = {FAULT: {"role": FAULT, "about": f"{fault.effect}.", "timeline": timeline}}
-    variants[FAULT]["expect"] = BlockList((*_met(fault, [_whole_before(fault)]), *symptoms))
+    expected = [*_met(fault, [_whole_before(fault)]), *symptoms]
+    variants: _Section = {FAULT: {"role": FAULT, "about": f"{fault.effect}."}}
     if remedy is not None and chosen is not None and (run := remedy.last_run) is not None:
-        fixed = remedy.setup if chosen.change.obstacles else _patched_setup(fault, chosen, site)
-        repaired = fixed.sections(is_for_lab=is_for_lab)
-        fix: _Section = {"role": FIX, "about": f"{chosen.report.text}.", "timeline": repaired.pop("timeline")}
-        fix |= variant_changes(sections, repaired)
+        fixed = remedy.setup
+        if not chosen.change.obstacles:
+            fixed = replace(setup, network=setup.network.revised(file_edits(chosen, site, replays=True)))
+        # Both variants have the same steps, which begin when the slower of the two clusters has formed.
+        start_s = max(setup.start_s, fixed.start_s)
+        setup = replace(setup, min_start_s=start_s)
+        variants[FIX] = {"fixes": FAULT, "about": f"{chosen.report.text}."}
+        variants[FIX] |= _changes(setup, replace(fixed, min_start_s=start_s), is_for_lab=is_for_lab)
         # The variant has the times of the incident, which are no harder to survive than the margin.
-        fix["expect"] = BlockList(_met(run, list(_health(run, fault, remedy.setup.end_s))))
-        variants[FIX] = fix
-        if fix["timeline"] == timeline:
-            sections["timeline"] = fix.pop("timeline")
-            del variants[FAULT]["timeline"]
+        length_s = min(version.end_s - version.start_s for version in (remedy.setup, fixed))
+        healthy = _met(run, list(_health(run, fault, run.setup.start_s + length_s)))
+        variants[FIX]["expect"] = _delayed(healthy, start_s - run.setup.start_s)
+    variants[FAULT]["expect"] = _delayed(expected, setup.start_s - fault.setup.start_s)
+    check = ScenarioCheck(fault.backend)
+    if setup.start_s == fault.setup.start_s:
+        check.add_run(FAULT, setup.end_s + 1, fault.records)
+    sections = setup.sections(is_for_lab=is_for_lab)
     how = "was replayed in a lab" if is_for_lab else "is a prediction of the model"
     sections["scenario"] = f"Incident: {trigger.text}"
     sections["source"] = f"mcast diagnose; the trigger was {trigger.origin}, and its effect {how}"
@@ -62,21 +66,27 @@ def incident_scenario(
     for speed in dict.fromkeys((1 if is_for_lab else lab_speed(setup.network.audited), 1)):
         sections["speed"] = speed
         if not (problems := validate_text(format_scenario(sections))):
-            return sections
+            return sections, check
     raise NoScenarioError(f"a lab cannot run this replay: {problems[0].message}")
 
 
-def _patched_setup(fault: ReplayRun, chosen: ChosenFix, site: Site) -> ReplaySetup:
-    """Return the replay in the network that the written fix produces. Raises NoScenarioError."""
-    try:
-        network = fault.setup.network.revised(file_edits(chosen, site, replays=True))
-        setup = replace(fault.setup, network=network)
-        run = predict_setup(setup, TimedBatch(math.inf, lambda _: None))
-    except HarnessError as error:
-        raise NoScenarioError(f"the model cannot use the fixed network: {describe_error(error)}") from error
-    if not run.is_harmless:
-        raise NoScenarioError(f"the edited files do not survive the replay in the model: {run.effect}")
-    return setup
+def _changes(fault: ReplaySetup, fixed: ReplaySetup, *, is_for_lab: bool) -> _Section:
+    """Return the changes of a fix. Its steps are added to those of the fault, for example for a new link."""
+    old, new = fault.sections(is_for_lab=is_for_lab), fixed.sections(is_for_lab=is_for_lab)
+    inherited = old.pop("timeline")
+    added = BlockList(step for step in new.pop("timeline") if step not in inherited)
+    return variant_changes(old, new) | ({"timeline": added} if added else {})
+
+
+def _delayed(expectations: list[_Section], delay_s: float) -> BlockList:
+    """Return some expectations for a run whose steps begin later."""
+    delayed = BlockList()
+    for entry in expectations:
+        times = {
+            key: duration(parse_duration(entry[key]) + delay_s) for key in ("at", "since") if key in entry
+        }
+        delayed.append(OneLine(entry | times))
+    return delayed
 
 
 def _met(run: ReplayRun, candidates: list[_Section]) -> list[_Section]:

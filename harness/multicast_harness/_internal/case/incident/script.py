@@ -175,14 +175,15 @@ def link_failure(network: ReplayNetwork, wires: Sequence[Wire], *, keeps_carrier
 class Timetable:
     """The steps and the bulk flows of a script in one network, on the clock of a run.
 
-    With ``has_margin``, each fault lasts as long as the uncertainty of its times allows.
+    The first step is at ``first_s``. With ``has_margin``, each fault lasts as long as the uncertainty of its
+    times allows.
     """
 
     def __init__(
-        self, script: Script, network: ReplayNetwork, clock: ReplayClock, *, has_margin: bool = False
+        self, script: Script, network: ReplayNetwork, clock: ReplayClock, first_s: float, *, has_margin: bool
     ) -> None:
         self._network = network
-        self.offset_s = network.audited.fails_at_s - clock.convert(script.start_s)
+        self.offset_s = first_s - clock.convert(script.start_s)
         """The difference between the clock of the run and the clock of the replay."""
         periods: dict[str, list[Period]] = {}
         episodes: dict[str, Episode] = {}

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import shlex
-import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.verdicts.judge import judge
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.netns.workloads.paths import Path as TrafficPath
-from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.net.protocols.firewall.packet import UDP
 from multicast_harness._internal.replica.cluster_runs import FaultRun, FixRun
 from multicast_harness._internal.replica.cluster_scenario import CLUSTER, FAULT, FIX
@@ -27,6 +24,7 @@ from multicast_harness._internal.replica.site_replica import SOURCE, SiteReplica
 from multicast_harness._internal.site.changes import AddressRemoval, HostCommands, SwitchCommands
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.site.names import match_device_name
+from multicast_harness._internal.testing.scenario_check import ScenarioCheck
 from multicast_harness._internal.testing.scenario_data import (
     BlockList,
     OneLine,
@@ -35,8 +33,7 @@ from multicast_harness._internal.testing.scenario_data import (
 from multicast_harness._internal.testing.trial import duration
 from ..presentation.content import CaseReport
 from ..proposals import ChosenFix, Proposal
-from ..regression import NoScenarioError, fixed_causes, without_empty
-from ..shrinking.check import run_plan
+from ..regression import NoScenarioError, fixed_causes, format_scenario, without_empty
 from .description import describe_replica, describe_run
 
 _MARGIN_S = 5
@@ -45,7 +42,7 @@ _MIN_PAUSE = "6s"
 
 
 class ReplicaScenario:
-    """The scenario of a replica, whose variants have passed in a lab. The constructor raises NoScenarioError.
+    """The scenario of a replica, whose variants have passed in a lab. The constructor raises HarnessError.
 
     The removal of an injected fault is the variant ``fix`` only if the chosen fix edits no file.
     """
@@ -63,12 +60,29 @@ class ReplicaScenario:
         self._added = [] if self._is_injected else _added_changes(investigation, report, fix)
         self.changes = (*investigation.findings.changes, *self._added)
         """The changes that the fix makes."""
-        whole = self._experiment(investigation.replica)
-        # The experiments have run neither a stream nor the added changes.
-        if CLUSTER not in whole["traffic"]:
-            _check(whole, investigation.backend, [FAULT, FIX])
-        elif self._added:
-            _check(whole, investigation.backend, [FIX])
+        self.check = ScenarioCheck(investigation.backend)
+        """The check of the whole site, with the runs that have been made."""
+        self.whole = self.sections(investigation.replica)
+        runs = self._cluster_runs()
+        if runs is not None:
+            self._add_run(FAULT, runs[0].records)
+        if runs is None or self._added:  # The experiments have run neither a stream nor the added changes.
+            self.check.verify(format_scenario(self.whole))
+        elif FIX in self.whole["variants"]:
+            self._add_run(FIX, runs[1].records)
+
+    def _add_run(self, variant: str, records: Sequence[Record]) -> None:
+        self.check.add_run(variant, plan_of(self.whole, variant).duration_s, records)
+
+    def _cluster_runs(self) -> tuple[FaultRun, FixRun] | None:
+        """Return the runs of the cluster without and with the fix, or None for another application."""
+        daemon, injections = self._investigation.daemon, self._investigation.injections
+        if self._is_injected:
+            assert injections.removal is not None
+            return injections.matches[0][1], injections.removal
+        if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
+            return daemon.fault, replace(daemon.fix, changes=(*daemon.fix.changes, *self._added))
+        return None
 
     def sections(self, replica: SiteReplica) -> Section:
         """Return the scenario for the investigated replica, or for a reduction of it."""
@@ -80,16 +94,15 @@ class ReplicaScenario:
         return sections
 
     def _experiment(self, replica: SiteReplica) -> Section:
-        fix, daemon, injections = self._fix, self._investigation.daemon, self._investigation.injections
+        fix, injections = self._fix, self._investigation.injections
         if self._is_injected:
             sections = _injected_fault(injections, replica)
             if not fix.change.obstacles and not _removes_injection(fix, injections):
                 del sections["variants"][FIX]
             return sections
         about_fix = f"{fix.report.text}."
-        if isinstance(daemon, Corosync) and daemon.fault is not None and daemon.fix is not None:
-            whole_fix = replace(daemon.fix, changes=(*daemon.fix.changes, *self._added))
-            sections = _cluster(daemon.fault, whole_fix, about_fix, replica)
+        if runs := self._cluster_runs():
+            sections = _cluster(*runs, about_fix, replica)
         else:
             sections = _stream(self._investigation, about_fix, self.changes, replica)
         causes = self._report.causes
@@ -183,7 +196,7 @@ def _cluster(fault: FaultRun, fix: FixRun, about_fix: str, replica: SiteReplica)
     about_fault = f"{describe_run(fault)}."
     expected = BlockList(before + symptoms)
     variants[FAULT] = {"role": FAULT, "about": about_fault, **variants[FAULT], "expect": expected}
-    variants[FIX] = {"role": FIX, "about": about_fix, **variants[FIX], "expect": BlockList(healthy)}
+    variants[FIX] = {"fixes": FAULT, "about": about_fix, **variants[FIX], "expect": BlockList(healthy)}
     return sections
 
 
@@ -231,8 +244,9 @@ def passing_expectations(
     """Return the expectations that the records of a variant meet."""
     if not candidates:
         return []
-    with_candidates = sections["variants"][variant] | {"expect": list(candidates)}
-    plan = plan_of(sections | {"variants": {variant: with_candidates}}, variant)
+    variants = sections["variants"]
+    with_candidates = variants[variant] | {"expect": list(candidates)}
+    plan = plan_of(sections | {"variants": variants | {variant: with_candidates}}, variant)
     failed_places = set()
     for verdict in judge(plan, records):
         if verdict.status is not Status.PASSED:
@@ -261,7 +275,7 @@ def _stream(
         "expect": [delivery | {"result": "none"}],
     }
     fix = {
-        "role": FIX,
+        "fixes": FAULT,
         "about": about_fix,
         "network": variant_changes(network, states.network(changes, "fixed")),
         "expect": [delivery | {"result": "all"}],
@@ -307,16 +321,3 @@ def _stream_traffic(investigation: Investigation, path: TrafficPath) -> Section:
         "senders": [f"{path.sender}.{network.endpoint(path.sender, path.link)}"],
         "receivers": [f"{path.receiver}.{network.endpoint(path.receiver, path.link)}"],
     }
-
-
-def _check(sections: Section, backend: str, variants: Sequence[str]) -> None:
-    """Raise NoScenarioError unless the variants pass."""
-    with tempfile.TemporaryDirectory(prefix="mcast-replica-") as folder:
-        for variant in variants:
-            problem = f"the scenario does not behave like the replica in {variant}"
-            try:
-                outcome = run_plan(plan_of(sections, variant, Path(folder)), backend, Path(folder))
-            except HarnessError as error:
-                raise NoScenarioError(f"{problem}: {error}") from error
-            if outcome.exit_code is not ExitCode.PASSED:
-                raise NoScenarioError(f"{problem}: its expectations are not met")

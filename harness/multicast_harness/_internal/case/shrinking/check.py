@@ -2,30 +2,21 @@
 
 from __future__ import annotations
 
-import tempfile
 from collections.abc import Collection
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.explanation.model import HopKind
-from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.engine.runner.backends import MODEL
-from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.predict import predict_or_interrupt
-from multicast_harness._internal.engine.runner.request import RunRequest
-from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.controls import plan_control
 from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.testing.scenario_data import Section, dump_scenario
-from ..regression import FAULT, FIX, without_empty
+from multicast_harness._internal.testing.scenario_check import ScenarioCheck
+from multicast_harness._internal.testing.scenario_data import Section
+from ..regression import FAULT, FIX, format_scenario, without_empty
 
 _AssumptionKey = tuple[AssumptionCode, tuple[tuple[str, str], ...]]
 _WHOLE_SITE = "site"
@@ -69,49 +60,17 @@ def _key(assumption: Assumption) -> _AssumptionKey:
     return assumption.code, assumption.parameters
 
 
-def observe_behaviour(sections: Section, backend: str) -> Behaviour | None:
-    """Run both variants and the control. Return None unless the variants pass and the fix is verified."""
-    with tempfile.TemporaryDirectory(prefix="mcast-shrinking-") as folder:
-        file = Path(folder) / "case.scenario.yaml"
-        write_atomically(file, dump_scenario(sections))
-        try:
-            return _observe_file(file, backend)
-        except HarnessError:
-            return None
-
-
-def _observe_file(file: Path, backend: str) -> Behaviour | None:
-    scenario = load(file)
-    fault, fix = scenario.variant(FAULT), scenario.variant(FIX)
-    fix_plan = build(fix)
+def observe_behaviour(sections: Section) -> Behaviour:
+    """Check a scenario in the model, and return its behaviour. Raises HarnessError if the check fails."""
+    text, check = format_scenario(sections), ScenarioCheck()
     assumptions: set[_AssumptionKey] = set()
-    for plan in (build(fault), fix_plan):
-        outcome = run_plan(plan, backend, file.parent)
-        if outcome.status is not Status.PASSED:
-            return None
+    for outcome in check.verify(text).values():
         assumptions.update(map(_key, outcome.assumptions))
-    control = run_plan(plan_control(fix, fix_plan, fault).plan, backend, file.parent)
-    if verify(control.status, outcome.status) is not Verification.VERIFIED:
-        return None
+    scenario = load(Path("case.scenario.yaml"), text=text)
+    fix = scenario.variant(FIX)
+    control = check.run(plan_control(fix, build(fix), scenario.variant(FAULT)).plan)
     drops = set()
-    for verdict in control.verdicts:
+    for verdict in control.outcome.verdicts:
         if verdict.explanation is not None and (hop := verdict.explanation.stopped_at):
             drops.add((hop.kind, hop.device, hop.rule))
     return Behaviour(drops=frozenset(drops), assumptions=frozenset(assumptions))
-
-
-def run_plan(plan: Plan, backend: str, folder: Path) -> Outcome:
-    """Run a plan. Raises HarnessError or KeyboardInterrupt."""
-    if backend == MODEL:
-        outcome = predict_or_interrupt(plan).outcome
-    else:
-        # Only the user's site option adds an image.
-        request = RunRequest(plan=plan, backend=backend, parent=folder, allow_programs=bool(plan.images))
-        with Runs() as runs:
-            runs.submit(plan.variant, request)
-            outcome = runs.wait(plan.variant)
-    if outcome.interrupted:
-        raise KeyboardInterrupt
-    if outcome.error is not None:
-        raise outcome.error
-    return outcome

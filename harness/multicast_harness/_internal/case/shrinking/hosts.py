@@ -7,6 +7,7 @@ from copy import deepcopy
 from dataclasses import replace
 from pathlib import Path
 
+from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.replica.cluster_scenario import CLUSTER
 from multicast_harness._internal.replica.investigation import Investigation
 from multicast_harness._internal.replica.kernel_state.daemon_files import (
@@ -22,11 +23,12 @@ from multicast_harness._internal.replica.reduction import plain_steps, reduce_re
 from multicast_harness._internal.replica.site_replica import SiteReplica, plan_of
 from multicast_harness._internal.scenario.cluster_config.cmap import flatten
 from multicast_harness._internal.scenario.cluster_config.sections import parse
+from multicast_harness._internal.testing.scenario_check import ScenarioCheck
 from multicast_harness._internal.testing.scenario_data import Section
 from multicast_harness._internal.testing.trial import OnProgress
 from ..forecast import cluster_of
-from ..regression import FAULT, FIX
-from .check import observe_behaviour, with_lost_assumptions
+from ..regression import FAULT, format_scenario
+from .check import with_lost_assumptions
 from .cluster_keys import cluster_keys
 from .layout import linux_steps, without_repetitions
 
@@ -37,22 +39,25 @@ def shrink_hosts(
     fix: Sequence[HostChange],
     on_progress: OnProgress,
 ) -> Section:
-    """Return the first shortened scenario that passes in a lab, or else that of the whole site.
+    """Return the first shortened scenario that passes its check in a lab. Raises HarnessError if none does.
 
     ``write`` returns the scenario for a replica.
     """
-    whole = write(investigation.replica)
-    if FIX in whole["variants"]:
-        reduced = reduce_replica(investigation, fix, on_progress)
-        tried = [whole]
-        for candidate in _candidates(write, reduced, investigation):
-            if candidate not in tried:
-                tried.append(candidate)
-                on_progress("running the shortened scenario and its control")
-                short = without_repetitions(candidate)
-                if observe_behaviour(short, investigation.backend):
-                    return with_lost_assumptions(short, without_repetitions(whole))
-    return without_repetitions(whole)
+    whole = without_repetitions(write(investigation.replica))
+    reduced = reduce_replica(investigation, fix, on_progress)
+    tried, failure = [whole], HarnessError("the fault needs all settings of the hosts")
+    for candidate in map(without_repetitions, _candidates(write, reduced, investigation)):
+        if candidate not in tried:
+            tried.append(candidate)
+            on_progress("running the shortened scenario and its control")
+            try:
+                short = with_lost_assumptions(candidate, whole)
+                ScenarioCheck(investigation.backend).verify(format_scenario(short))
+            except HarnessError as error:
+                failure = error
+            else:
+                return short
+    raise failure
 
 
 def _candidates(
@@ -72,7 +77,8 @@ def _with_lab_defaults(reduced: Section, replica: SiteReplica) -> Section:
     sections = deepcopy(reduced)
     _reduce_files(sections)
     nodes, states = sections["network"]["nodes"], sections["linux_states"]
-    for name, node in nodes.items():
+    for name in replica.hosts:  # An injected device has no recorded state.
+        node = nodes[name]
         linux = node["linux"]
         linux["state"] = [state for state in linux["state"] if any(states[state].values())]
         plain = {"commands": [str(step.command) for step in plain_steps(replica, name)]}

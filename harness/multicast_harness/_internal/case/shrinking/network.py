@@ -9,20 +9,20 @@ from functools import partial
 from typing import Any
 
 from multicast_harness._internal.engine.runner.backends import MODEL
-from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.net.protocols.firewall.rules import Action
 from multicast_harness._internal.replica.budget import OutOfTimeError
 from multicast_harness._internal.replica.search import needed_items
 from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.site.firewall import parse_rule_lines
+from multicast_harness._internal.testing.scenario_check import ScenarioCheck
 from multicast_harness._internal.testing.scenario_data import Section
 from multicast_harness._internal.testing.trial import OnProgress
 from ..attribution import is_host_bridge
 from ..forecast import cluster_of
-from ..regression import FAULT, FIX
+from ..regression import FAULT, FIX, format_scenario
 from .check import observe_behaviour, with_lost_assumptions
 from .cluster_keys import cluster_keys
-from .layout import without_repetitions
 
 MAX_TRIALS = 24
 MAX_CPU_S = 60.0
@@ -37,17 +37,14 @@ _STRUCTURE = frozenset(
 """The keys that are never removed, because they define the devices and their connections."""
 
 
-def shrink_network(sections: Section, on_progress: OnProgress, backend: str = MODEL) -> Section:
-    """Return a scenario without the settings that affect neither its result nor its cause.
+def shrink_network(whole: Section, on_progress: OnProgress, backend: str) -> Section:
+    """Return a checked scenario without the settings that affect neither its result nor its cause.
 
-    If the whole scenario has run on another ``backend`` than the model, the result must pass there too.
+    Raises HarnessError unless the whole scenario passes in the model, and the result on ``backend``.
     """
-    whole = without_repetitions(sections)
     on_progress("shrinking the scenario")
     deadline_s = time.process_time() + MAX_CPU_S
-    expected = observe_behaviour(whole, MODEL) if FIX in whole["variants"] else None
-    if expected is None:
-        return whole
+    expected = observe_behaviour(whole)
     removals = list(_removals(whole))
 
     def without_others(kept: Sequence[_Removal]) -> Section:
@@ -61,15 +58,15 @@ def shrink_network(sections: Section, on_progress: OnProgress, backend: str = MO
         if time.process_time() > deadline_s:
             raise OutOfTimeError
         try:
-            return observe_behaviour(without_others(kept), MODEL) == expected
-        except ScenarioError:
+            return observe_behaviour(without_others(kept)) == expected
+        except HarnessError:
             return False
 
     short = without_others(needed_items(removals, is_sufficient, MAX_TRIALS, on_progress))
-    if backend == MODEL:
-        return short
-    on_progress("running the shortened scenario and its control")
-    return short if observe_behaviour(short, backend) else whole
+    if backend != MODEL:
+        on_progress("running the shortened scenario and its control")
+        ScenarioCheck(backend).verify(format_scenario(short))
+    return short
 
 
 def _removals(sections: Section) -> Iterator[_Removal]:

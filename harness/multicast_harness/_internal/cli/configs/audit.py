@@ -162,7 +162,7 @@ def _default_folder(variant: LoadedVariant) -> Path:
 
 
 def _write_scenarios(result: AuditResult, folder: Path, inputs: list[Path]) -> tuple[str, ...]:
-    """Write the scenario of each finding, and return the commands that run them."""
+    """Write the scenario of each finding, and return the command that runs it, or "" if it has none."""
     commands = []
     for finding in result.findings:
         path = folder / f"{finding.failure.name}{SUFFIX}"
@@ -170,6 +170,9 @@ def _write_scenarios(result: AuditResult, folder: Path, inputs: list[Path]) -> t
             folder.mkdir(parents=True, exist_ok=True)
         except OSError as error:
             raise write_error(folder, error, option="--scenarios DIR") from error
-        write_output(path, finding.scenario, _SCENARIO, inputs=inputs, option="--scenarios")
-        commands.append(shlex.join(("mcast", "run", path.as_posix())))
+        if text := finding.scenario:
+            write_output(path, text, _SCENARIO, inputs=inputs, option="--scenarios")
+        else:
+            common.report_unwritten(path, "scenario", "no expectation can express the predicted effect")
+        commands.append(shlex.join(("mcast", "run", path.as_posix())) if text else "")
     return tuple(commands)

@@ -129,7 +129,8 @@ def _table(report: Report) -> Iterator[str]:
         }
         for name, text in details.items():
             yield from wrap(f"{indent}{name + ':':<11}", text)
-        yield f"{indent}Reproduce: {command}"
+        if command:
+            yield f"{indent}Reproduce: {command}"
 
 
 def _unverified(report: Report) -> Iterator[str]:

@@ -185,10 +185,13 @@ def _check_outputs(html: Path | None, scenario: Path | None, inputs: list[Path])
 
 def _scenario_text(case: Case) -> str:
     progress = ProgressLine(sys.stderr, 1)
+    warnings: list[str] = []
     try:
-        return case.as_scenario(on_progress=progress.set_activity)
+        return case.as_scenario(on_progress=progress.set_activity, on_warning=warnings.append)
     finally:
         progress.clear()
+        for warning in warnings:
+            click.echo(f"warning: {warning}", err=True)
 
 
 def _write_scenario(case: Case, path: Path, inputs: list[Path]) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import IntEnum, StrEnum
 
@@ -211,15 +212,20 @@ class Remedy:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Finding:
-    """Harmful failures that have the same kind, severity and remedy, with the most harmful one first.
-
-    ``scenario`` is the text of a scenario file that reproduces the first failure.
-    """
+    """Harmful failures that have the same kind, severity and remedy, with the most harmful one first."""
 
     trials: tuple[Trial, ...]
     effect: str
     remedy: Remedy
-    scenario: str
+    write_scenario: Callable[[], str] = field(compare=False, repr=False)
+
+    @property
+    def scenario(self) -> str:
+        """The text of a scenario that reproduces the first failure, or "" if it fails its check.
+
+        Each access predicts the variants of the scenario and their control.
+        """
+        return self.write_scenario()
 
     @property
     def failure(self) -> Failure:

@@ -6,8 +6,10 @@ import math
 from dataclasses import replace
 
 from multicast_harness._internal.engine.runner import backends
+from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.testing.scenario_check import ScenarioCheck
 from multicast_harness._internal.testing.scenario_data import (
     dump_scenario,
     scenario_sections,
@@ -41,7 +43,7 @@ def scenario_text(
 ) -> str:
     """Return a scenario whose expectations pass if a lab shows the predicted damage.
 
-    ``repaired`` is the site with the remedy applied.
+    ``repaired`` is the site with the remedy applied. Return "" if the model does not meet the expectations.
     """
     impact = trial.impact
     assert impact is not None
@@ -67,7 +69,7 @@ def scenario_text(
         healthy["longest_pause"] = duration(max(max_pause_s, _MIN_PAUSE_S))
         healthy |= {"fenced": "none"} if site.cluster.fencing else {}
         changes = variant_changes(base, scenario_sections(repaired.variant))
-        variants[REMEDY] = {"role": "fix", "about": remedy, **changes, "expect": [window | healthy]}
+        variants[REMEDY] = {"fixes": FAILURE, "about": remedy, **changes, "expect": [window | healthy]}
     scenario: dict[str, Data] = {
         "scenario": _sentence(trial.failure.text),
         "source": "mcast audit",
@@ -76,9 +78,23 @@ def scenario_text(
         **base,
         "timeline": site.timeline(trial.failure),
         "expect": [{"cluster": name, "at": duration(site.fails_at_s - 1), "ring": "whole", "quorate": "all"}],
-        "variants": variants,
     }
-    return f"{MARK}\n{dump_scenario(scenario)}"
+    return _checked_text(scenario, variants)
+
+
+def _checked_text(scenario: dict[str, Data], variants: dict[str, Data]) -> str:
+    """Return the text of a scenario without the variants that fail their check, or "" if none remains."""
+    check, note = ScenarioCheck(), ""
+    while variants:
+        text = f"{MARK}\n{note}{dump_scenario(scenario | {'variants': variants})}"
+        try:
+            check.verify(text)
+        except HarnessError:
+            omitted, _ = variants.popitem()  # The remedy comes last.
+            note = f"# Note: the variant {omitted} is omitted, because it failed its check.\n"
+        else:
+            return text
+    return ""
 
 
 def lab_speed(site: AuditedNetwork) -> float:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from multicast_harness._internal.analysis.verdicts.verification import Verification, verify
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
@@ -250,7 +251,9 @@ class _Audit:
             trials=tuple(group.trials),
             effect=describe(worst.impact),
             remedy=Remedy(text=text, is_simulated=remedy is not None, remaining=remaining, change=change),
-            scenario=reproduction.scenario_text(self._site, worst, self._max_pause_s, text, repaired),
+            write_scenario=partial(
+                reproduction.scenario_text, self._site, worst, self._max_pause_s, text, repaired
+            ),
         )
 
     def _result(self, *, is_interrupted: bool) -> AuditResult:
