@@ -9,6 +9,8 @@ import multicast_harness as mcast
 import pytest
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.api import fixing
+from multicast_harness._internal.assumptions import AssumptionCode
+from multicast_harness._internal.changes.advice import advice_for
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.predict import predict
@@ -88,6 +90,27 @@ def test_both_runs_use_the_expectations_of_the_other_variant(write):
     assert before.expectations == after.expectations
     assert [predict(plan).outcome.status for plan in (before, after)] == [Status.FAILED, Status.PASSED]
     assert result.as_data()["verified"]
+
+
+def test_search_runs_as_long_as_the_other_variant(write):
+    text = FORGETS.replace("from: 280s, result: none", "result: all").replace(
+        "fault, ", "fault, duration: 60s, "
+    )
+    result = find_fix(write(text), "fault", expect="fix")
+    assert (result.plan.duration_s, result.is_verified) == (300, True)
+
+
+def test_run_that_ends_before_the_fault_is_doubted_under_the_other_expectations(write):
+    text = FORGETS.replace("300s", "60s").replace("from: 280s, result: none", "result: all")
+    result = find_fix(write(text), "fault", expect="fix")
+    assert AssumptionCode.EXPIRY_AFTER_END in {entry.code for entry in result.assumptions}
+
+
+@pytest.mark.parametrize(("fixed_fault", "has_advice"), [("fault", True), ("twin", False)])
+def test_advice_uses_a_fix_only_for_the_fault_that_it_names(write, fixed_fault, has_advice):
+    text = FORGETS.replace("role: fix", f"fixes: {fixed_fault}") + "  twin: {role: fault}\n"
+    outcome = predict(build(mcast.load_scenario(write(text), "fault"))).outcome
+    assert (advice_for(outcome) is not None) is has_advice
 
 
 @pytest.mark.parametrize(

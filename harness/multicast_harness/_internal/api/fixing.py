@@ -106,8 +106,10 @@ def find_fix(
     best = found.fixes[0]
     fixed = apply_changes(variant, best.moves, goal)
     assumptions, after = _assumptions(executor, fixed, best.plan, alternatives, " with the fix")
-    assumptions = tuple(dict.fromkeys((*unchanged.assumptions, *assumptions)))
+    assumptions = (*unchanged.assumptions, *assumptions)
     assumptions += tuple(unproven_effects(variant, plan, best.plan))
+    assumptions += preview(fixed, best.plan).doubts  # the change may only postpone the fault
+    assumptions = tuple(dict.fromkeys(assumptions))
     if best.unchecked:
         reason = f"the effect of the fix on the other VLANs could not be evaluated: {best.unchecked}"
         assumptions += (AssumptionCode.NOT_SIMULATED.assumption(file=str(plan.file), reason=reason),)

@@ -20,6 +20,7 @@ from ..engine.runner.outcome import Outcome
 from ..engine.runner.predict import predict
 from ..errors import ScenarioError
 from ..plan.build import build
+from ..plan.controls import plan_control
 from ..plan.types.model import Plan
 from ..plan.workloads.corosync import PlanCorosync
 from ..reporting.html.customer import Advice, Change, Device
@@ -122,12 +123,15 @@ def _declared_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
 
     A fix whose commands are complete and verified is preferred.
     """
-    found = [
-        remedy
-        for candidate in file.variants
-        if candidate.role is VariantRole.FIX and (remedy := _remedy_from(variant, candidate)) is not None
-    ]
-    return min(found, key=lambda remedy: remedy.doubts, default=None)
+    remedies = (_remedy_from(variant, fix) for fix in _fixes_for(file, variant))
+    return min(filter(None, remedies), key=lambda remedy: remedy.doubts, default=None)
+
+
+def _fixes_for(file: LoadedFile, variant: LoadedVariant) -> list[LoadedVariant]:
+    """Return the fixes that name the fault of a variant, followed by the fixes that name no fault."""
+    fixes = [candidate for candidate in file.variants if candidate.role is VariantRole.FIX]
+    named = [fix for fix in fixes if fix.fixes == (variant.fixes or variant.name)]
+    return named + [fix for fix in fixes if not fix.fixes]
 
 
 def _passing_variant(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
@@ -152,14 +156,14 @@ def _remedy_from(variant: LoadedVariant, fix: LoadedVariant) -> _Remedy | None:
     if not parts or plan.configure_steps or predict(plan).outcome.status is not Status.PASSED:
         return None
     try:
-        before = predict(build(apply_changes(variant, (), fix))).outcome.status
-    except ScenarioError:  # the expectations refer to a timeline step of the fix
+        before = predict(plan_control(fix, plan, variant).plan).outcome.status
+    except ScenarioError:  # no expectation of the fix applies to the variant
         before = None
     return None if verify(before, Status.PASSED).is_refuted else _Remedy(plan=plan, parts=parts)
 
 
 def _searched_fix(file: LoadedFile, variant: LoadedVariant) -> _Remedy | None:
-    expect = next((candidate for candidate in file.variants if candidate.role is VariantRole.FIX), None)
+    expect = next(iter(_fixes_for(file, variant)), None)
     if expect is None and variant.role is VariantRole.FAULT:
         return None  # the variant expects the fault itself
     try:

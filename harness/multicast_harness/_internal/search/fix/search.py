@@ -10,6 +10,7 @@ a change of cluster settings that hides the fault or permits split brain.
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import closing
@@ -223,13 +224,19 @@ def meets_expectations(found: Prediction) -> bool:
 def apply_changes(
     variant: LoadedVariant, chosen: Sequence[CandidateChange], expect: LoadedVariant | None = None
 ) -> LoadedVariant:
-    """Return the variant with the changes applied. Raises ScenarioError."""
+    """Return the variant with the changes applied. Raises ScenarioError.
+
+    With ``expect``, the variant has the role and the expectations of that variant, and runs at least as long.
+    """
 
     def late(tree: Mapping) -> Mapping:
         for place, text in _changes(chosen):
             tree = _mapping(put(tree, place, parse(text, Path("a change"))))
-        if expect is not None and (node := expect.tree.get("expect")) is not None:
-            tree = _mapping(put(tree, ("expect",), node))
+        if expect is not None:
+            is_longer = (expect.scenario.duration or 0) > (variant.scenario.duration or math.inf)
+            for key in ("expect", "role", "duration") if is_longer else ("expect", "role"):
+                if (node := expect.tree.get(key)) is not None:
+                    tree = _mapping(put(tree, (key,), node))
         return tree
 
     return revise_variant(variant, early=lambda tree: tree, late=late)
