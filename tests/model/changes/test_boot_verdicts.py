@@ -69,6 +69,7 @@ class FakeLab:
     unit: str = "rc-local.service"
     sysctls: tuple = ("", "")
     links: tuple = (ADDRESSES, ADDRESSES)
+    fails_scenario: bool = False
     scenario: BootScenario | None = None
 
 
@@ -77,6 +78,8 @@ def lab(monkeypatch, tmp_path):
     fake = FakeLab()
 
     class Measurement(BootMeasurement):
+        fails_scenario = property(lambda _: fake.fails_scenario)
+
         def health(self, stage):
             works = stage not in fake.broken
             view = View(count=2 if works else 1, is_quorate=works)
@@ -319,6 +322,13 @@ def test_saved_test_is_valid_and_has_no_secrets(tmp_path):
     texts = [path.read_text() for path in (tmp_path / "fix.files").rglob("*") if path.is_file()]
     assert FIX in texts
     assert not any("hunter2" in text for text in texts)
+
+
+@pytest.mark.slow
+def test_failing_scenario_of_a_passed_change_is_not_written(tmp_path, lab):
+    lab.fails_scenario, file = True, tmp_path / "fix.scenario.yaml"
+    assert check_change(*write(tmp_path), write_scenario=file, **BOOT).exit_code is ExitCode.PASSED
+    assert not file.exists()
 
 
 @pytest.mark.slow

@@ -8,7 +8,8 @@ from pathlib import Path
 
 from ..changes.change_check.acceptance import Acceptance
 from ..changes.change_check.check_result import CheckResult
-from ..errors import ArgumentError
+from ..changes.change_check.report import ChangeReport
+from ..errors import ArgumentError, ExitCode
 from ..ingest.load import Site
 from .scenarios import FilePath
 
@@ -38,7 +39,9 @@ class BootOptions:
         elif not has_new_files:
             raise ArgumentError("boot", "booting needs the new files; give NEW as a folder or an archive")
 
-    def revise(self, result: CheckResult, old: Site, new: Site) -> CheckResult:
+    def revise(
+        self, result: CheckResult, old: Site, new: Site, evaluate: Callable[[CheckResult], ChangeReport]
+    ) -> CheckResult:
         """Boot the hosts if the caller has requested and allowed it, and return the revised result."""
         if not (self.boot and self.allow_programs):
             return result
@@ -48,6 +51,7 @@ class BootOptions:
             image=self.image,
             destination=None if self.write_scenario is None else Path(self.write_scenario),
             acceptances=self.acceptances,
+            passes=lambda revised: evaluate(revised).exit_code is ExitCode.PASSED,
             on_progress=self.on_progress,
             within_s=self.within_s,
         )

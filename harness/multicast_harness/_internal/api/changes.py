@@ -153,7 +153,7 @@ def check_change(  # noqa: PLR0913  one parameter for each option
         else:
             result = change_trial.suggest_lab(result, before, after)
     result = check_loading(result, before, after, decline_to_load if lab is False else load_in_namespace)
-    result = booting.revise(result, before, after)
+    result = booting.revise(result, before, after, evaluate)
     return evaluate(replace(result, notes=(*describe_fragments(before, after), *result.notes)))
 
 

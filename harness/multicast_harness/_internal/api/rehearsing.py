@@ -130,10 +130,12 @@ def rehearse(  # noqa: PLR0913  one parameter for each option
     on_inputs(paths)
     rollout = inputs.resolve(site_options.fencing, options)
 
-    def evaluate(result: CheckResult) -> ChangeReport:
-        result = booting.revise(result, inputs.old, inputs.new)
+    def report_of(result: CheckResult) -> ChangeReport:
         report = apply_acceptances(result, acceptances, intended, accept_degraded=accept_degraded)
         return replace(report, is_strict=strict, requires_healthy=True)
+
+    def evaluate(result: CheckResult) -> ChangeReport:
+        return report_of(booting.revise(result, inputs.old, inputs.new, report_of))
 
     end_state = EndStateCheck(
         rollout=rollout,

@@ -231,11 +231,15 @@ def _report_incomplete(path: Path | None, content: str) -> None:
 
 
 def _write_scenario(result: Rehearsal, file: ReportFile[Rehearsal]) -> None:
-    if result.outcome.recommended.is_rehearsed and result.scenario_may_hide_failure:
-        reason = "its expectations do not detect this failure; run mcast rehearse in CI instead"
-        common.report_unwritten(file.path, "scenario", reason)
+    trial = result.outcome.recommended
+    if trial.is_rehearsed and result.scenario_may_hide_failure:
+        problem = "its expectations do not detect this failure"
+    elif trial.is_safe and result.exit_code is not ExitCode.FAILED and trial.fails_scenario:
+        problem = "it fails although the rollout is safe"
     else:
         file.write(result)
+        return
+    common.report_unwritten(file.path, "scenario", f"{problem}; run mcast rehearse in CI instead")
 
 
 def _write_steps(result: Rehearsal, folder: Path) -> None:

@@ -8,6 +8,8 @@ from itertools import permutations
 
 from multicast_harness._internal.analysis.observations.boots import BootError, BootErrorKind
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.judge import judge_history, overall
+from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.analysis.verdicts.redundancy import (
     DownLink,
     describe_down_links,
@@ -36,6 +38,11 @@ class BootMeasurement:
         self.scenario, self.history = scenario, history
         self._cluster = next(tool for tool in history.plan.tools if isinstance(tool, PlanCorosync))
         self.needs = {stage: self._needs(stage) for stage in BootStage}
+
+    @property
+    def fails_scenario(self) -> bool:
+        """Whether the run has violated an expectation of the scenario that a user can save."""
+        return overall(judge_history(self.history, self.history.plan.expectations)) is Status.FAILED
 
     def health(self, stage: BootStage) -> RunHealth:
         """Return the health of the cluster at the end of a stage."""

@@ -63,6 +63,7 @@ class BootCheck:
     image: str
     destination: Path | None
     acceptances: Sequence[Acceptance]
+    passes: Callable[[CheckResult], bool]
     on_progress: Callable[[str], None]
     within_s: float | None = None
 
@@ -97,7 +98,11 @@ class BootCheck:
             limits = [gap.reason for gap in found] + [rejection.reason for rejection in result.rejections]
             if measurement.scenario.changes_links:
                 limits.append("the scenario does not check the changed kronosnet links")
-            notes = tuple(save_test(self.destination, measurement, limits))
+            if measurement.fails_scenario and self.passes(_with_doubts(result, found)):
+                problem = "it fails although the change passes"
+                notes: tuple[str, ...] = (f"{self.destination} was not written, because {problem}",)
+            else:
+                notes = tuple(save_test(self.destination, measurement, limits))
             result = replace(result, boot=replace(result.boot or measurement.summary, notes=notes))
         return _with_doubts(result, found)
 
