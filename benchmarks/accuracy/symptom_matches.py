@@ -30,7 +30,7 @@ from support.sites.symptom_sites import NODES, PHASES, Evidence, Fault, write_ca
 
 _OF_NETWORK = ("no-querier", "querier-in-other-vlan", "provider")
 _OF_NODE = ("igmp-dropped", "multicast-in-dropped", "multicast-out-dropped", "wrong-vlan")
-_KINDS = (*_OF_NETWORK, *_OF_NODE)
+KINDS = (*_OF_NETWORK, *_OF_NODE)
 
 
 def random_fault(random: Random, kind: str) -> Fault:
@@ -80,7 +80,7 @@ def main() -> int:
     print("Faults with their own evidence:")
     true_matches = 0
     for number in range(options.own):
-        fault = random_fault(random, _KINDS[number % len(_KINDS)])
+        fault = random_fault(random, KINDS[number % len(KINDS)])
         status, is_injected = run_case(fault, random_evidence(random, fault))
         true_matches += status == "reproduced" or (is_injected and fault.kind == "provider")
 
@@ -88,8 +88,8 @@ def main() -> int:
     statuses: list[str] = []
     alike = 0
     while len(statuses) < options.pairs:
-        site = random_fault(random, random.choice(_KINDS))
-        evidence = random_evidence(random, random_fault(random, random.choice(_KINDS)))
+        site = random_fault(random, random.choice(KINDS))
+        evidence = random_evidence(random, random_fault(random, random.choice(KINDS)))
         if shows_difference(evidence, site):
             statuses.append(run_case(site, evidence)[0])
         else:
