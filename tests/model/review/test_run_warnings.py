@@ -29,6 +29,21 @@ TWO_ROUTERS = {
     "traffic": {"totem": {**STREAM, "senders": "tx", "receivers": "rx", "ttl": 8}},
 }
 DROPS_IGMP = {"n": {"count": 3, "on": "sw1", "firewall": {"iptables": ["-A INPUT -p igmp -j DROP"]}}}
+HEALS = {"heals": "totem", "after": "20s", "within": "2s"}
+OUTAGE = [{"at": "5s", "link_down": "n2"}, {"at": "10s", "link_up": "n2"}]
+TO_N2 = {"expect": [{**HEALS, "senders": "n1", "to": "n2"}]}
+BOND = {
+    "network": {
+        "switches": {"sw": {"count": 2, "profile": "unmanaged"}},
+        "links": [["sw1", "sw2"]],
+        "nodes": {
+            "src": {"on": "sw1"},
+            "db": {"bond": {"mode": "active-backup", "on": ["sw1", "sw2"], "miimon": 0}},
+        },
+    },
+    "traffic": {"totem": {**STREAM, "senders": "src", "receivers": "db"}},
+    "expect": [HEALS],
+}
 
 DOUBTFUL = {
     "no-querier": ("expiry-after-end", {}),
@@ -44,6 +59,15 @@ DOUBTFUL = {
     "late-step": (
         "unchecked-step",
         {"timeline": [{"at": "99s", "link_down": "n1"}], "expect": [{**DELIVERS, "until": "60s"}]},
+    ),
+    "no-loss": ("untested-recovery", {"network": FLOODING, "expect": [HEALS]}),
+    "standby-member": (
+        "untested-recovery",
+        {**BOND, "timeline": [{"at": "20s", "link_down": ["db", "sw2"]}]},
+    ),
+    "loss-in-earlier-fault": (
+        "untested-recovery",
+        {"network": FLOODING, "timeline": [*OUTAGE, {"at": "20s", "link_down": "n3"}], **TO_N2},
     ),
     "fencing": ("unexpected-fencing", {**FENCING, "expect": [RECOVERS]}),
     "cannot-fail": ("scenario-warning", {"expect": [{**DELIVERS, "result": {"loss": {"at_most": "100%"}}}]}),
@@ -75,6 +99,7 @@ SOUND = {
     "linux-bridge": {"network": network(profile="linux-bridge")},
     "bounded-window": {"expect": [{**DELIVERS, "until": "10s"}]},
     "omping": {"network": QUERIED, "traffic": OMPING, "expect": [REPORTS]},
+    "repaired-link": {"network": FLOODING, "timeline": OUTAGE, "expect": [{**HEALS, "after": "10s"}]},
     "expected-fencing": {**FENCING, "expect": [{**RECOVERS, "fenced": "all"}]},
     "expected-duplicates": {**TWO_ROUTERS, "expect": [{**DELIVERS, "duplicates": {"at_least": 1}}]},
     "recovery": {
@@ -102,13 +127,8 @@ def test_sound_pass_has_no_warning(tmp_path, keys):
     assert (outcome.exit_code, outcome.warnings) == (ExitCode.PASSED, ())
 
 
-@pytest.mark.parametrize(
-    "keys",
-    [TWO_ROUTERS, {"network": FLOODING, "expect": [{"heals": "totem", "after": "5s", "within": "5s"}]}],
-    ids=["duplicates", "recovery-without-loss"],
-)
-def test_finding_that_cannot_reverse_the_verdict_is_only_a_warning(tmp_path, keys):
-    outcome = outcome_of(tmp_path, keys)
+def test_finding_that_cannot_reverse_the_verdict_is_only_a_warning(tmp_path):
+    outcome = outcome_of(tmp_path, TWO_ROUTERS)
     assert (len(outcome.warnings), outcome.review.doubts) == (1, ())
 
 

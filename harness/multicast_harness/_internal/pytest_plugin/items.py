@@ -32,6 +32,7 @@ from ..plan.build import build_variants
 from ..plan.types.model import Plan
 from ..reporting.text import comparison, outcomes
 from ..reporting.text.assumptions import counted
+from ..reporting.text.terminal import collect_notes
 from ..scenario import source
 from ..scenario.loader import LoadedVariant
 from ..terminal import terminal_width
@@ -210,7 +211,7 @@ class ScenarioItem(pytest.Item):
             ("seed", outcome.plan.seed),
             ("kernel", outcome.kernel),
             ("run_folder", str(outcome.folder or "")),
-            *((REMARK, remark) for remark in outcome.remarks),
+            *((REMARK, note) for note in collect_notes(outcome.verdicts, remarks=outcome.remarks)),
             *([(RETRIES, outcome.retries)] if outcome.retries else []),
             *self._compared(outcome),
             *(("assumption", str(assumption)) for assumption in outcome.open_assumptions),

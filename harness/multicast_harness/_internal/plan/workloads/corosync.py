@@ -219,21 +219,26 @@ class PlanCorosync(CorosyncFields):
     @property
     def token_s(self) -> float:
         """The shortest token timeout of any node."""
-        return min(self._token_s(self.on(host).times) for host in self.hosts)
+        return min(self._timers(self.on(host).times).token_s for host in self.hosts)
+
+    def consensus_s(self, host: str) -> float:
+        """Return a node's consensus timeout."""
+        return self._timers(self.on(host).times).consensus_s
 
     @staticmethod
     def hop_s(speed: float) -> float:
         """Return how long each node of the built-in corosync model holds the token, in scenario seconds."""
         return max(_HOP_REAL_S * speed, _MIN_HOP_S)
 
-    def _token_s(self, times: Times) -> float:
+    def _timers(self, times: Times) -> TotemConfig:
         token_s = TOKEN_S if times.token_s is None else times.token_s
         coefficient_s = times.token_coefficient_s
         return TotemConfig.for_cluster(
             len(self.hosts),
             token_s=token_s,
             token_coefficient_s=TOKEN_COEFFICIENT_S if coefficient_s is None else coefficient_s,
-        ).token_s
+            consensus_s=times.consensus_s,
+        )
 
     @property
     def period_s(self) -> float:

@@ -23,6 +23,7 @@ from multicast_harness._internal.errors import ExitCode
 from ..results import STATES_BY_SEVERITY, Finding, Result
 from ..text import grid
 from ..text.assumptions import counted
+from ..text.terminal import collect_notes
 from ..timeline.summary import verdict_summary
 from .assumptions import anonymized
 from .masking import Mask
@@ -82,10 +83,9 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
     plan = outcome.plan
     name = plan.name
     state = _state(outcome, skipped=skipped)
-    margins = dict.fromkeys(note for verdict in outcome.verdicts for note in verdict.notes)
     accepted = tuple(map(str, outcome.accepted))
     reviewed = (*map(str, outcome.review.warnings), *accepted)
-    notes = tuple(note for note in (*margins, outcome.impairments, *outcome.remarks, *reviewed) if note)
+    notes = (*collect_notes(outcome.verdicts, outcome.impairments, outcome.remarks), *reviewed)
     if state == _PASSED:
         return Result(
             name=name,

@@ -15,7 +15,7 @@ from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.plan.relevance import omitted_assumptions
 from .assumptions import accept_hint, block, counted
 from .data import as_json
-from .terminal import NOT_COMPARED, Compared, render, summary_line
+from .terminal import NOT_COMPARED, Compared, collect_notes, render, summary_line
 
 
 def text(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, width: int | None = None) -> str:
@@ -57,8 +57,13 @@ def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_
     assumptions = _assumption_lines(outcome, show_all=all_assumptions)
     if same_as:
         assumptions = [f"this result depends on the same {counted(listed_assumptions(outcome))} as {same_as}"]
-    notes = dict.fromkeys(note for verdict in outcome.verdicts for note in verdict.notes)
-    below = (*notes, *_review_lines(outcome), *assumptions, *outcome.remarks, *compared.lines)
+    below = (
+        *collect_notes(outcome.verdicts),
+        *_review_lines(outcome),
+        *assumptions,
+        *outcome.remarks,
+        *compared.lines,
+    )
     return "\n".join((summary + compared.phrase, *(f"    {remark}" for remark in below)))
 
 

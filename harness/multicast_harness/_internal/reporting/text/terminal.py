@@ -74,8 +74,7 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
         if verdict.status is not Status.PASSED:
             lines += _block(verdict, painter, width)
     below = [f"{_INDENT}{line}" for line in assumptions]
-    notes = dict.fromkeys(note for verdict in verdicts for note in verdict.notes)
-    below += [f"{_INDENT}note: {_one_line(note)}" for note in (*notes, impairments, *remarks) if note]
+    below += [f"{_INDENT}note: {_one_line(note)}" for note in collect_notes(verdicts, impairments, remarks)]
     below += [f"{_INDENT}{line}" for line in compared.lines]
     lines += wrap_lines(below, width)
     lines += [f"{_INDENT}{line}" for line in hint]
@@ -83,6 +82,14 @@ def render(  # noqa: PLR0913  one parameter for each part of the report
         folders = tuple(folder for folder in (run_folder, compared.folder) if folder is not None)
         lines += _footer(plan, folders, replay)
     return "\n".join(line.rstrip() for line in lines)
+
+
+def collect_notes(
+    verdicts: Sequence[Verdict], impairments: str = "", remarks: Sequence[str] = ()
+) -> tuple[str, ...]:
+    """Return the notes of the verdicts, the effects of host load and the remarks, without duplicates."""
+    notes = (note for verdict in verdicts for note in verdict.notes)
+    return tuple(dict.fromkeys(filter(None, (*notes, impairments, *remarks))))
 
 
 def summary_line(

@@ -11,6 +11,7 @@ from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.plan.types.model import ExpectHeal, Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.model import VariantRole
 from ..outcome import Outcome
 from ..predict import Prediction, predict_or_interrupt
 from . import coverage
@@ -49,7 +50,12 @@ def review_run(variant: LoadedVariant, history: History) -> Review:
     warnings = list(coverage.find_duplicates(variant, history))
     doubts += find_late_expiry(variant, history)
     if not variant.faults:  # a fix may prevent the loss, and its control shows that there was a fault
-        warnings += coverage.find_needless_recoveries(variant, history)
+        doubts += coverage.find_untested_recoveries(history)
+    if _claims_working_cluster(variant, history.plan):
+        from . import clusters  # noqa: PLC0415  most plans have no cluster
+
+        doubts += (*clusters.find_early_checks(history), *clusters.find_unexpected_stalls(variant, history))
+        warnings += clusters.find_unchecked_states(variant, history)
     return Review(doubts=tuple(doubts), warnings=tuple(warnings))
 
 
@@ -60,11 +66,19 @@ def preview(variant: LoadedVariant, plan: Plan) -> Review:
     """
     has_recovery = any(isinstance(expectation, ExpectHeal) for expectation in plan.expectations)
     is_suspect = (has_recovery and not variant.faults) or may_expire_later(variant, plan)
+    if not is_suspect and _claims_working_cluster(variant, plan):
+        from .clusters import may_end_early  # noqa: PLC0415  most plans have no cluster
+
+        is_suspect = may_end_early(plan)
     if is_suspect and len(plan.hosts) <= _MAX_PREVIEW_HOSTS:
         prediction = predict_or_interrupt(plan)
         if prediction.outcome.status is Status.PASSED:
             return review_run(variant, History(prediction.records, plan))
     return Review(doubts=_planned_doubts(variant, plan) if plan.expectations else ())
+
+
+def _claims_working_cluster(variant: LoadedVariant, plan: Plan) -> bool:
+    return variant.role is not VariantRole.FAULT and any(tool.program == "corosync" for tool in plan.tools)
 
 
 def _planned_doubts(variant: LoadedVariant, plan: Plan) -> tuple[Assumption, ...]:

@@ -5,7 +5,7 @@ A finding that puts the pass in doubt is an assumption. Any other finding is onl
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.observations.history import History
@@ -19,6 +19,8 @@ from multicast_harness._internal.errors import Problem
 from multicast_harness._internal.plan.resolve.names import ErrorCollector
 from multicast_harness._internal.plan.resolve.times import TimeResolver
 from multicast_harness._internal.plan.types.model import (
+    Action,
+    ActionKind,
     Expectation,
     ExpectCluster,
     ExpectDelivery,
@@ -26,10 +28,20 @@ from multicast_harness._internal.plan.types.model import (
     ExpectMatrix,
     Plan,
 )
+from multicast_harness._internal.scenario.fields import Moment
 from multicast_harness._internal.scenario.loader import LoadedVariant
 
 _MIN_COVERAGE = 0.5
 """The share of a time window that a stream must cover. Streams often stop shortly before the end."""
+_HARMLESS_ACTIONS = frozenset(
+    {
+        *(ActionKind.LINK_UP, ActionKind.RESTORE, ActionKind.REPAIR, ActionKind.HEAL, ActionKind.POWER_ON),
+        *(ActionKind.BOOT, ActionKind.RESUME, ActionKind.START_COROSYNC, ActionKind.START_QUERIER),
+        *(ActionKind.JOIN, ActionKind.LEAVE, ActionKind.CONTROL_PROGRAM, ActionKind.INSTALL),
+        *(ActionKind.CHANGE_OVER, ActionKind.REPORT_AGAIN, ActionKind.TOPOLOGY_CHANGE),
+    }
+)
+"""The actions that end a fault, react to a fault, or leave the network unchanged."""
 
 
 def evaluated_until_s(plan: Plan, expectation: Expectation) -> float:
@@ -43,6 +55,24 @@ def evaluated_until_s(plan: Plan, expectation: Expectation) -> float:
 def horizon_s(plan: Plan) -> float:
     """Return the time after which nothing that happens can change a verdict."""
     return max((evaluated_until_s(plan, expectation) for expectation in plan.expectations), default=0.0)
+
+
+def last_fault(plan: Plan, until_s: float, hosts: Collection[str]) -> Action | None:
+    """Return the last action up to ``until_s`` that can interrupt the traffic of ``hosts``, or None."""
+    owners = {host.name: host.node or host.name for host in plan.nodes}
+    parties = {owners.get(host) for host in hosts}
+    for action in reversed(plan.actions):
+        if action.at_s > until_s or action.kind in _HARMLESS_ACTIONS or action.is_unplanned:
+            continue
+        nodes = {owners[device] for device in action.devices if device in owners}
+        if not nodes or nodes & parties or action.kind is ActionKind.FORGE:
+            return action
+    return None
+
+
+def format_step_time(at_s: float) -> str:
+    """Format a time as a parameter of an ``accept`` entry."""
+    return str(Moment(offset_s=at_s))
 
 
 def find_unchecked_steps(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
@@ -136,18 +166,33 @@ def find_duplicates(variant: LoadedVariant, history: History) -> Iterator[Proble
             )
 
 
-def find_needless_recoveries(variant: LoadedVariant, history: History) -> Iterator[Problem]:
-    """Yield a warning for each ``heals`` expectation whose stream was never interrupted."""
-    for index, expectation in enumerate(history.plan.expectations):
+def find_untested_recoveries(history: History) -> Iterator[Assumption]:
+    """Yield an assumption for each ``heals`` expectation whose stream lost nothing after the last fault."""
+    plan = history.plan
+    for expectation in plan.expectations:
         if not isinstance(expectation, ExpectHeal):
             continue
-        selection = select(history, replace(expectation.subject, from_s=0.0))
+        streams = [plan.stream(number) for number in expectation.subject.streams]
+        hosts = {host for stream in streams for host in (*stream.senders, *stream.receivers)}
+        fault = last_fault(plan, expectation.since_s, {*hosts, *expectation.subject.names})
+        # A step that changes a setting can also be the repair, so the datagrams just before it count.
+        margin_s = 2 * max(stream.period_s for stream in streams) + history.guard_s
+        from_s = 0.0 if fault is None else max(fault.at_s - margin_s, 0.0)
+        selection = select(history, replace(expectation.subject, from_s=from_s))
         if selection.sent == selection.due and all(
             _is_uninterrupted(history, pair) for pair in selection.pairs
         ):
-            yield variant.where(("expect", index)).problem(
-                "no datagram was lost, so this expectation has not tested a recovery; check that the fault "
-                'lasts long enough, or use "deliver"'
+            reason = (
+                f"no datagram was lost after {phrases.format_time(0.0 if fault is None else fault.at_s)}, so "
+                "this expectation has not tested a recovery; check that the fault interrupts the stream for "
+                'long enough, or use "deliver"'
+            )
+            yield AssumptionCode.UNTESTED_RECOVERY.assumption(
+                file=str(expectation.where.file),
+                line=expectation.where.line,
+                reason=reason,
+                traffic=streams[0].name,
+                after=format_step_time(expectation.since_s),
             )
 
 

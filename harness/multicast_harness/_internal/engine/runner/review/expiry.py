@@ -25,6 +25,7 @@ from multicast_harness._internal.plan.types.model import (
     UNBOUNDED,
     Cast,
     Expectation,
+    ExpectCluster,
     ExpectDelivery,
     ExpectHeal,
     ExpectMatrix,
@@ -115,6 +116,10 @@ def _demands_multicast(plan: Plan, expectation: Expectation) -> bool:
     match expectation:
         case ExpectReport(cast=Cast.MULTICAST.value, loss=(least, most)):
             return least == 0 and most < 1
+        case ExpectCluster(throughout=True):
+            (cluster,) = (tool for tool in plan.tools if tool.number == expectation.tool)
+            is_healthy = expectation.whole is not False and expectation.quorate != ()
+            return is_healthy and any(stream.cast is Cast.MULTICAST for stream in cluster.answers())
         case ExpectDelivery():
             is_demand = expectation.loss_at_least == 0 and expectation.loss_at_most < 1
         case ExpectSilence():
@@ -144,6 +149,9 @@ def _predict_longer(
 
 def _after(expectation: Expectation, from_s: float) -> Expectation:
     """Restrict an expectation to the continued part of the run, in which the streams can be slower."""
+    if isinstance(expectation, ExpectCluster):  # a ring without multicast can stall and remain whole
+        pause_s = (0.0, _MARGIN_S / 2)
+        return replace(expectation, since_s=from_s, new_rings=None, fenced=None, longest_pause_s=pause_s)
     if isinstance(expectation, ExpectSilence):
         expectation = replace(expectation, at_least_s=0.0, at_most_s=expectation.at_most_s + _MIN_PERIOD_S)
     if isinstance(expectation, ExpectDelivery | ExpectMatrix):
