@@ -72,7 +72,7 @@ STALLED = {
 }
 SOUND = {
     "new-ring": ("at: 24s, quorate: [n2, n3]", {}),
-    "clean-shutdown": ("at: 17s, ring: whole", {"steps": "{at: 15s, shutdown: n1}"}),
+    "clean-shutdown": ("at: 19s, ring: whole", {"steps": "{at: 15s, shutdown: n1}"}),
     "harmless-fault": (
         "at: 20s, ring: whole",
         {"steps": "{at: 15s, impair: {between: [n1, sw1], delay: 1ms}}"},

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import ClusterLost, ToolRecord
+from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost, ToolRecord
 from multicast_harness._internal.analysis.observations.phrases import format_time
 from multicast_harness._internal.analysis.verdicts.availability import Availability, Pause
 from multicast_harness._internal.analysis.verdicts.cluster_periods import first_difference_s
@@ -77,9 +77,14 @@ def _running_timers(
     log, checks = history.clusters, _checks(history.plan, cluster)
     nodes = [node for node in cluster.hosts if log.members(cluster.number, node, until_s)]
     nodes = [node for node in nodes if not log.is_paused(node, until_s)]
-    events = {}
+    events: dict[str, ToolRecord] = {}
     for record in log.records:
-        if record.tool == cluster.number and record.host in nodes and fault_s <= record.at_s <= until_s:
+        is_new = record.tool == cluster.number and fault_s <= record.at_s <= until_s
+        if (
+            is_new
+            and record.host in nodes
+            and (record.host not in events or isinstance(record, ClusterFormed))
+        ):
             events[record.host] = record
     is_forming = any(isinstance(record, ClusterLost) for record in events.values())
     has_new_ring = len(events) == len(nodes) and not is_forming
@@ -106,7 +111,7 @@ def _running_timers(
 def _device_timers(
     history: History, cluster: PlanCorosync, fault_s: float, until_s: float, events: Collection[ToolRecord]
 ) -> Iterator[tuple[float, str]]:
-    """Yield the running timers of the quorum device. ``events`` has each node's last change of ring."""
+    """Yield the running timers of the quorum device. ``events`` has each node's last ring or token loss."""
     if (device := device_config(cluster)) is None:
         return
     if not events:

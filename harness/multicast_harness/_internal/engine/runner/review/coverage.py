@@ -28,6 +28,7 @@ from multicast_harness._internal.plan.types.model import (
     ExpectMatrix,
     Plan,
 )
+from multicast_harness._internal.plan.types.outages import find_outages, is_running
 from multicast_harness._internal.scenario.fields import Moment
 from multicast_harness._internal.scenario.loader import LoadedVariant
 
@@ -61,10 +62,15 @@ def last_fault(plan: Plan, until_s: float, hosts: Collection[str]) -> Action | N
     """Return the last action up to ``until_s`` that can interrupt the traffic of ``hosts``, or None."""
     owners = {host.name: host.node or host.name for host in plan.nodes}
     parties = {owners.get(host) for host in hosts}
+    outages = find_outages(plan.actions)
     for action in reversed(plan.actions):
         if action.at_s > until_s or action.kind in _HARMLESS_ACTIONS or action.is_unplanned:
             continue
         nodes = {owners[device] for device in action.devices if device in owners}
+        if action.kind is ActionKind.LINK_DOWN and not all(
+            is_running(outages, node, action.at_s) for node in nodes
+        ):
+            continue  # the link follows the shutdown of its node
         if not nodes or nodes & parties or action.kind is ActionKind.FORGE:
             return action
     return None
