@@ -29,9 +29,8 @@ variants:
     expect:
       - {cluster: ring, at: 85s, ring: whole, quorate: all, since: 10s, new_rings: 0}
   netmtu-1500:
-    role: fix
+    fixes: trunk-of-1500
     about: The trunk keeps its MTU of 1500, but corosync uses the default `netmtu` of 1500, so the ring is stable.
-    network: {links: [{between: [sw1, sw2], mtu: 1500}]}
     traffic: {ring: {netmtu: 1500}}
     expect:
       - {cluster: ring, at: 85s, ring: whole, quorate: all, since: 10s, new_rings: 0}

@@ -30,9 +30,8 @@ variants:
     expect:
       - {cluster: after, at: 155s, ring: split}
   all-nodes:
-    role: fix
+    fixes: one-node-forgotten
     about: All nodes use the unicast transport `udpu`, and they form one quorate ring.
-    traffic:
-      after: {corosync: all, cluster_name: pve, transport: udpu, start: 110s}
+    traffic: {after: {except: null}}
     expect:
       - {cluster: after, at: 155s, ring: whole, quorate: all}

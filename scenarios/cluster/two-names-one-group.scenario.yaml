@@ -27,10 +27,9 @@ variants:
       - {cluster: second, at: 55s, ring: whole}
       - {switch: sw1, at: 55s, groups: {239.192.12.239: [a, b]}}
   node1-and-pve:
-    role: fix
+    fixes: node1-and-pve39
     about: The second cluster is named pve, which maps to a different group, so the traffic is kept separate.
-    traffic:
-      second: {corosync: b, cluster_name: pve, port: 5407}
+    traffic: {second: {cluster_name: pve}}
     expect:
       - {cluster: second, at: 55s, ring: whole}
       - {switch: sw1, at: 55s, groups: {239.192.12.239: a}}

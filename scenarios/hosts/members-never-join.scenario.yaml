@@ -31,9 +31,9 @@ variants:
     expect:
       - {deliver: cluster, result: all}
   unregistered-flooded:
-    role: fix
+    fixes: members-say-nothing
     about: The nodes still send no reports, but the switch floods unregistered groups, so multicast is delivered.
-    network: {nodes: {n: {host: {reports: off}}}, switches: {sw1: {unregistered: flood}}}
+    network: {switches: {sw1: {unregistered: flood}}}
     expect:
       - {deliver: cluster, result: all}
   sender-alone-never-joins:

@@ -33,8 +33,8 @@ variants:
     expect:
       - {deliver: totem, to: device, result: all}
   switch-does-not-look:
-    role: fix
+    fixes: wrong-address
     about: The switch does not validate the destination address, so it accepts the reports and forwards the group.
-    network: {nodes: {device: {host: {reports_to: 224.0.0.2}}}, switches: {sw1: {checks: []}}}
+    network: {switches: {sw1: {checks: []}}}
     expect:
       - {deliver: totem, to: device, result: all}

@@ -32,10 +32,8 @@ variants:
     expect:
       - {deliver: totem, to: guest3, result: none}
   same-network:
-    role: fix
+    fixes: default-route
     about: All VXLAN devices use eth1 on the storage network, and all guests receive multicast.
-    network:
-      vxlans:
-        lan5: {group: 239.0.0.5, endpoints: {host.eth1: br}}
+    network: {vxlans: {lan5: {endpoints: {host3: null, host3.eth1: br3}}}}
     expect:
       - {deliver: totem, result: all}

@@ -25,15 +25,15 @@ variants:
     expect:
       - {stops: totem, between: [255s, 272s]}
   multicast-querier:
-    role: fix
+    fixes: after-the-upgrade
     about: "`echo 1 > /sys/class/net/vmbr0/bridge/multicast_querier` enables the querier, and multicast keeps working."
-    network: {bridges: {vmbr0: null}, switches: {vmbr0: {profile: linux-3.9, querier: on}}}
+    network: {switches: {vmbr0: {querier: on}}}
     expect:
       - {deliver: totem, result: all}
   multicast-snooping-off:
-    role: fix
+    fixes: after-the-upgrade
     about: "`echo 0 > /sys/class/net/vmbr0/bridge/multicast_snooping` disables snooping, so multicast is flooded."
-    network: {bridges: {vmbr0: null}, switches: {vmbr0: {profile: linux-3.9, snooping: off}}}
+    network: {switches: {vmbr0: {snooping: off}}}
     expect:
       - {deliver: totem, result: all}
   newer-kernel:

@@ -46,12 +46,12 @@ variants:
          why: "vmbr0 forwarded the initial reports while it was still flooding, but has forwarded none since."}
       - {switch: sw1, at: 200s, router_ports: none}
   bridge-queries:
-    role: fix
+    fixes: bridge-queries-from-zero
     about: >-
       With `multicast_querier 1` and `multicast_query_use_ifaddr 1`, the EX learns a router port and multicast works.
       If the hypervisor itself is a member, it also needs `multicast_router 2`, because it ignores queries from its own
       address.
-    network: {bridges: {vmbr0: {querier: {address: 10.77.254.2, startup_interval: 62.5s}}}}
+    network: {bridges: {vmbr0: {querier: {address: 10.77.254.2}}}}
     expect:
       - {deliver: totem, from: 15s, result: all}
       - {switch: sw1, at: 200s, router_ports: vmbr0, querier: 10.77.254.2}

@@ -16,7 +16,11 @@ network:
   switches: {sw1: {profile: class-c, snooping: off}}
   bridges: {vmbr: {count: 4}}
   links: star
-  nodes: {n1: {on: vmbr1}, n2: {on: vmbr2}, n3: {on: vmbr3}, n4: {on: vmbr4}}
+  nodes:
+    n1: {on: vmbr1}
+    n2: {on: vmbr2, host: {extra_delay: 3s}}
+    n3: {on: vmbr3, host: {extra_delay: 3s}}
+    n4: {on: vmbr4}
 traffic:
   totem: {group: 239.192.3.20, senders: n1, receivers: [n2, n3, n4], rate: 2/s}
 expect:
@@ -29,7 +33,6 @@ variants:
     about: >-
       `echo 1 > /sys/class/net/vmbr1/bridge/multicast_querier` starts an IGMPv2 querier at 300 s, and n2 and n3 lose
       multicast for about 20 s.
-    network: {nodes: {n2: {host: {extra_delay: 3s}}, n3: {host: {extra_delay: 3s}}}}
     timeline:
       - {at: 300s, name: cure, start_querier: vmbr1}
       - {at: cure + 2s, forge: {node: n4, report: {group: 239.192.3.20, version: 2}}}
@@ -43,8 +46,12 @@ variants:
       - {at: 300s, set: {switch: vmbr1, querier: {version: 3}}}
     expect:
       - {deliver: totem, result: {loss: {at_most: 1%}}, why: "A report may arrive just as flooding ends."}
+    accept:
+      - code: unproved-fix
+        parameters: {fix: igmp-version-3}
+        why: The fault's forged report is the answer of n4 to an IGMPv2 query, and this querier sends no such query.
   snooping-off-first:
-    role: fix
+    fixes: igmp-version-2
     about: >-
       Snooping is first disabled on all bridges (`echo 0 > multicast_snooping`), which leaves any filtering to the
       physical switch. No datagrams are lost.
@@ -53,6 +60,5 @@ variants:
       - {at: 290s, set: {switch: vmbr2, snooping: off}}
       - {at: 290s, set: {switch: vmbr3, snooping: off}}
       - {at: 290s, set: {switch: vmbr4, snooping: off}}
-      - {at: 300s, start_querier: vmbr1}
     expect:
       - {deliver: totem, result: all}

@@ -23,8 +23,8 @@ variants:
     expect:
       - {reports: fast, loss: {at_least: 100%}}
   querier:
-    role: fix
+    fixes: filtered
     about: Multicast is not filtered and the switch acts as the querier, so omping reports at most 1% loss.
-    network: {switches: {sw1: {querier: on}}}
+    network: {nodes: {n: {impair: null}}, switches: {sw1: {querier: on}}}
     expect:
       - {reports: fast, loss: {at_most: 1%}, distance: 0}

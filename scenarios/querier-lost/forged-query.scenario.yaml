@@ -35,3 +35,7 @@ variants:
       - {at: 45s, forge: {node: n3, query: {source: 10.77.0.200, destination: 10.77.0.100}, every: 240s, times: 2}}
     expect:
       - {deliver: totem, result: all}
+    accept:
+      - code: unproved-fix
+        parameters: {fix: router-has-the-lowest-address}
+        why: The step is that of the fault, except that the forged query follows the router to its new address.

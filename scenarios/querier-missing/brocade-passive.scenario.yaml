@@ -34,9 +34,9 @@ variants:
     expect:
       - {stops: totem, between: [255s, 275s]}
   active:
-    role: fix
+    fixes: passive
     about: In active mode, the switch also sends queries, so multicast keeps working and reaches only the members.
-    network: {switches: {sw1: {snooping: on, querier: on}}}
+    network: {switches: {sw1: {querier: on}}}
     expect:
       - {deliver: totem, result: all}
       - {load: non-members, at_most: 0%}

@@ -33,8 +33,8 @@ variants:
       - {deliver: totem, senders: [n2, n4], to: [n1, n3], until: 42s, result: none}
       - {deliver: totem, from: 75s, result: all}
   router-queries:
-    role: fix
+    fixes: switch-queries
     about: A router sends a query as soon as it starts, so all nodes receive multicast within 12 s.
-    network: {routers: {r1: {on: sw1}}}
+    network: {switches: {sw1: {querier: null}}, routers: {r1: {on: sw1}}}
     expect:
       - {deliver: totem, from: 12s, result: all}

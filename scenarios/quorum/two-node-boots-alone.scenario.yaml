@@ -25,8 +25,8 @@ variants:
     expect:
       - {cluster: ring, at: 50s, quorate: none}
   quorum-device:
-    role: fix
+    fixes: two-node
     about: A quorum device replaces two_node, and votes for n1.
-    traffic: {ring: {quorum_device: arbiter}}
+    traffic: {ring: {two_node: null, quorum_device: arbiter}}
     expect:
       - {cluster: ring, at: 50s, quorate: n1}

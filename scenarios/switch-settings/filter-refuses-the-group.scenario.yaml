@@ -28,9 +28,8 @@ variants:
       - {deliver: omping, to: n3, result: none}
       - {switch: sw1, at: 100s, groups: {239.192.3.20: [n1, n2, n4]}}
   filter-removed:
-    role: fix
+    fixes: group-refused
     about: "`no ip igmp filter` is entered on the interface at 20 s, and n3 recovers when it answers the next query."
-    network: {switches: {sw1: {refused_groups: {239.192.0.0/16: n3}}}}
     timeline:
       - {at: 20s, name: removed, set: {switch: sw1, refused_groups: {}}}
     expect:

@@ -41,11 +41,9 @@ variants:
          why: Multicast crosses the trunk only from sw2 to sw1.}
       - {deliver: totem, from: 278s, result: {matrix: {n1: none, n2: n4, n3: none, n4: n2}}}
   querier:
-    role: fix
+    fixes: trunk-plugged-later
     about: Switch sw1 sends a query every 125 s and whenever a port comes up, so multicast works within 15 s.
-    network: {switches: {sw1: {querier: on}}, links: [{between: [sw1, sw2], state: down}]}
-    timeline:
-      - {at: 30s, name: plugged, link_up: [sw1, sw2]}
+    network: {switches: {sw1: {querier: on}}}
     expect:
       - {heals: totem, after: plugged, within: 15s}
   snooping-on-neither:

@@ -58,4 +58,7 @@ def test_review_confirms_each_fix_and_adds_no_warning(name):
     passed = Outcome(plan=plan, backend="model", virtual=True, status=Status.PASSED)
     review = with_review(passed, records(name), load_scenario(plan.file, plan.variant)).review
     assert (review.doubts, review.warnings) == ((), ())
-    assert [control.state for control in review.controls[-1:]] == (["violated"] if plan.role == "fix" else [])
+    # A fix whose step must differ from that of its fault states the reason in an "accept" entry.
+    is_reviewed = any(entry.code == "unproved-fix" for entry in plan.accepted)
+    assert review.proves_fix == (plan.role == "fix" and not is_reviewed)
+    assert bool(review.omitted_faults) == is_reviewed

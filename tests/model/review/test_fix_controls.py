@@ -72,7 +72,8 @@ def test_control_probes_only_as_long_as_the_fix(tmp_path, count, state):
 
 def test_one_violating_fault_confirms_the_fix(tmp_path):
     harmless = {**fix(), "role": "fault"}
-    outcome = predict_fix(tmp_path, fix(), harmless=harmless, unknown=LAB_ONLY_FAULT, broken=FAULT)
+    broken = {**FAULT, "network": {"mtu": 1400}}
+    outcome = predict_fix(tmp_path, fix(), harmless=harmless, unknown=LAB_ONLY_FAULT, broken=broken)
     assert states(outcome) == ["met", "unevaluated", "violated"]
     assert (outcome.exit_code, outcome.review.doubts) == (ExitCode.PASSED, ())
 

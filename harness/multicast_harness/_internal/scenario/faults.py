@@ -46,7 +46,7 @@ CAUSES = {
 _SUFFIX = ".scenario.yaml"
 _WIDTH = 108
 _SPACE_PLACEHOLDER = "\0"
-_NO_CHANGE = frozenset({"role", "about", "expect", "speed", "duration", "quirk"})
+_NO_CHANGE = frozenset({"role", "fixes", "about", "expect", "speed", "duration", "quirk"})
 """The variant keys that do not change the network."""
 _INTRODUCTION = """\
 # Fault catalogue
@@ -60,8 +60,8 @@ All times are given in [scenario time](glossary.md).
 
 Each scenario has several variants. A *fault* variant reproduces the problem, a *fix* variant resolves it,
 and a *control* variant provides a baseline for comparison. If a variant overrides settings of the base
-scenario, the overrides follow its description. To run a single variant, pass `FILE::VARIANT`. To run all
-fault variants, use `pytest scenarios/ -m fault`.
+scenario, or of the fault that it fixes, the overrides follow its description. To run a single variant, pass
+`FILE::VARIANT`. To run all fault variants, use `pytest scenarios/ -m fault`.
 
 The behaviour of each vendor's switch is defined by its [profile](platforms.md).
 `mcast check FILE` lists the profile values that have not been confirmed by a source.
@@ -178,7 +178,9 @@ def _bullet_list(heading: str, items: Iterable[str]) -> Iterator[str]:
 def _variant(name: str, body: Node) -> str:
     """Format a variant's name, role and description, and its changes to the base scenario."""
     assert isinstance(body, Mapping), name
-    role, about = (" ".join(_texts(body.get(key))) for key in ("role", "about"))
+    role, fault, about = (" ".join(_texts(body.get(key))) for key in ("role", "fixes", "about"))
+    if fault:
+        role = f"fixes `{fault}`"
     sentences = [f"{about.removesuffix('.')}."] if about else []
     if changes := flow(body, leave_out=_NO_CHANGE):
         sentences.append(f"Overrides: `{changes}`")

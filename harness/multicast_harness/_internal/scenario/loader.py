@@ -1,4 +1,4 @@
-"""Load scenario files: merge variants over the base, expand topologies and locate all errors.
+"""Load scenario files: validate their variants, expand topologies and locate all errors.
 
 This is the package's entry point for reading files. It validates only the structure. Names are resolved
 during planning, which uses the positions in ``LoadedVariant.tree`` to report errors.
@@ -11,44 +11,35 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from pydantic import TypeAdapter, ValidationError
+from pydantic import ValidationError
 
 from ..errors import Problem, ScenarioError
 from . import topology, validation_errors
-from .error_recovery import NO_NETWORK, ValidationGaps, find_validation_gaps, gaps_from_removal, salvage
+from .error_recovery import NO_NETWORK, ValidationGaps, find_validation_gaps, salvage
 from .file_names import SUFFIX as SUFFIX  # noqa: PLC0414  re-exported
 from .file_names import find_in_folder
 from .flow_style import flow
 from .linux_states import expand_linux_states
 from .missing_files import describe_missing
-from .model import Scenario, Variant, VariantRole
+from .model import Scenario, VariantRole
 from .node_groups import keep_deletions, split_changed_groups
 from .profiles import Profile, is_file, read_profile
 from .sections.expectations import Expectation
 from .source import (
-    APPENDED,
     FilePosition,
     Mapping,
     Node,
     Scalar,
-    closest,
     find,
     merge,
     parse,
-    path_of,
-    put,
     read,
     to_data,
 )
-from .vlans import map_values, with_vlans_as_mappings
+from .variant_merging import BASE as BASE  # noqa: PLC0414  re-exported
+from .variant_merging import merge_variants, without_keys
+from .vlans import with_vlans_as_mappings
 
-BASE = "base"
-"""The name of the implicit variant in a file that defines no variants."""
-
-_NOT_INHERITED = frozenset({"about", "role", "expect"})
-"""The keys of a fault variant that do not apply to its fixes."""
-
-_VARIANTS: TypeAdapter[Variant] = TypeAdapter(Variant)
 Change = Callable[[Mapping], Mapping]
 """A function that transforms a scenario's tree."""
 
@@ -154,14 +145,14 @@ def examine(path: Path, *, text: str | None = None) -> tuple[LoadedFile, tuple[P
         )
     problems: list[Problem] = []
     variants: list[LoadedVariant] = []
-    for merged in _merged(tree, problems):
+    for merged in merge_variants(tree, problems):
         variant = _variant(path, merged.name, merged.tree, merged.doubts, problems)
         if variant is not None:
             variants.append(replace(variant, fixes=merged.fixes, change=merged.change))
     if not variants:
         raise ScenarioError(tuple(problems))
     if problems:  # a variant can mask an error in its base, but cannot restore what the error removed
-        hidden = find_validation_gaps(_without(tree, frozenset({"variants"})))
+        hidden = find_validation_gaps(without_keys(tree, frozenset({"variants"})))
         if hidden != ValidationGaps():
             variants = [
                 replace(variant, doubts=(variant.doubts or ValidationGaps()) | hidden) for variant in variants
@@ -231,148 +222,6 @@ def files(paths: Iterable[Path]) -> tuple[Path, ...]:
     return tuple(sorted(found.values()))
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _MergedVariant:
-    """A variant's YAML tree before topology expansion, and the checks that errors have made unreliable."""
-
-    name: str
-    tree: Mapping
-    doubts: ValidationGaps | None = None
-    fixes: str = ""
-    change: Node | None = None
-
-
-def _merged(tree: Mapping, problems: list[Problem]) -> list[_MergedVariant]:
-    """Merge each variant over the base scenario, or over the fault that it fixes."""
-    base = _without(tree, frozenset({"variants"}))
-    variants = tree.get("variants")
-    if variants is None or (isinstance(variants, Scalar) and variants.value is None):
-        return [_MergedVariant(name=BASE, tree=base)]
-    if not isinstance(variants, Mapping):
-        problems.append(
-            variants.where.problem('"variants" must be a mapping from each variant\'s name to its changes')
-        )
-        return [_MergedVariant(name=BASE, tree=base, doubts=_all_section_gaps(base))]
-    if not variants.entries:
-        return [_MergedVariant(name=BASE, tree=base)]
-    merged: dict[str, _MergedVariant] = {}
-    for key, change in variants.entries:
-        problems.extend(_name_errors(key))
-        sound, wrong = _validate_change(change, problems)
-        doubts = None if wrong is None else _variant_gaps(base, change, wrong)
-        if wrong is not None and "fixes" in wrong:
-            doubts = _all_section_gaps(base)
-        result = _merge_over(base, sound)
-        merged[key.text] = _MergedVariant(name=key.text, tree=result, doubts=doubts, change=sound)
-    return [_merged_onto_fault(variant, merged, base, problems) for variant in merged.values()]
-
-
-def _merged_onto_fault(
-    variant: _MergedVariant, variants: dict[str, _MergedVariant], base: Mapping, problems: list[Problem]
-) -> _MergedVariant:
-    """Merge a variant over the fault that its ``fixes`` key names. Any other variant is unchanged."""
-    change = variant.change
-    if not isinstance(change, Mapping) or not isinstance(target := change.get("fixes"), Scalar):
-        return variant
-    if target.value is None:
-        return variant
-    change = _without(change, frozenset({"fixes"}))
-    if (problem := _find_link_error(change, target, variants)) is not None:
-        problems.append(problem)
-        return replace(variant, tree=_merge_over(base, change), doubts=_all_section_gaps(base))
-    fault = variants[target.text]
-    inherited = base
-    if isinstance(fault.change, Mapping):
-        inherited = _merge_over(base, _without(fault.change, _NOT_INHERITED))
-    role = replace(target, value=VariantRole.FIX.value, text=VariantRole.FIX.value)
-    tree = _merge_over(inherited, put(change, ("role",), role))
-    doubts = variant.doubts
-    if fault.doubts is not None:
-        doubts = fault.doubts | (doubts or ValidationGaps())
-    return replace(variant, tree=tree, doubts=doubts, fixes=fault.name, change=change)
-
-
-def _find_link_error(fix: Mapping, target: Scalar, variants: dict[str, _MergedVariant]) -> Problem | None:
-    """Return the error in a variant's ``fixes`` key, whose value is ``target``, if there is one."""
-    role = fix.get("role")
-    if isinstance(role, Scalar) and role.value not in {None, VariantRole.FIX}:
-        return role.where.problem(f'a variant with "fixes" is a fix; remove "role: {role.text}"')
-    if target.text not in variants:
-        hint = closest(target.text, variants) or f"; the variants are {', '.join(variants)}"
-        return target.where.problem(f'unknown variant "{target.text}"{hint}')
-    fault = variants[target.text]
-    if fault.tree.get("fixes") is not None:
-        return target.where.problem(f'{fault.name} is a fix; name a variant that has "role: fault"')
-    role = fault.tree.get("role")
-    if not isinstance(role, Scalar) or role.value != VariantRole.FAULT:
-        return target.where.problem(f'{fault.name} is not a fault variant; add "role: fault" to it')
-    return None
-
-
-def _merge_over(base: Mapping, change: Node) -> Mapping:
-    result = merge(base, _normalise(change), append=APPENDED)
-    if not isinstance(result, Mapping):
-        raise AssertionError("expected the result of merging two mappings to be a mapping")
-    network = change.get("network") if isinstance(change, Mapping) else None
-    return keep_deletions(result, base.get("network"), network)
-
-
-def _variant_gaps(base: Mapping, change: Node, wrong: tuple[str, ...]) -> ValidationGaps:
-    """Return the checks that become unreliable when a variant's invalid keys are removed."""
-    if not isinstance(change, Mapping):
-        return _all_section_gaps(base)
-    doubts = ValidationGaps()
-    for name in wrong:
-        doubts |= gaps_from_removal(_merge_over(base, change), (name,))
-    return doubts
-
-
-def _all_section_gaps(tree: Mapping) -> ValidationGaps:
-    """Mark the validation checks of all scenario sections as unreliable.
-
-    This is needed for an invalid variant, which may have been meant to change any section.
-    """
-    doubts = ValidationGaps()
-    for section in ("network", "traffic", "timeline"):
-        doubts |= gaps_from_removal(tree, (section,))
-    return doubts
-
-
-def _name_errors(key: Scalar) -> tuple[Problem, ...]:
-    bare = key.text.replace("-", "").replace("_", "")
-    if key.text.isascii() and key.text[:1].isalpha() and bare.isalnum():
-        return ()
-    return (
-        key.where.problem(
-            f'"{key.text}" is not a valid name; start with a letter and use only letters, digits, "-" and "_"'
-        ),
-    )
-
-
-def _validate_change(change: Node, problems: list[Problem]) -> tuple[Node, tuple[str, ...] | None]:
-    """Validate a variant before it is merged over the base scenario.
-
-    Return the variant without its invalid keys, and the names of those keys. A key is invalid if it is
-    unknown or its value has the wrong type. For a valid variant, None is returned in place of the names.
-    """
-    if isinstance(change, Scalar) and change.value is None:
-        return change, None
-    present = change
-    if isinstance(change, Mapping):  # a null deletes the base's value, whatever its type
-        nulls = {k.text for k, v in change.entries if isinstance(v, Scalar) and v.value is None}
-        present = _without(change, frozenset(nulls & set(Variant.model_fields)))
-    try:
-        _VARIANTS.validate_python(to_data(present))
-    except ValidationError as error:
-        problems.extend(validation_errors.problems(error, change, Variant))
-        if not isinstance(change, Mapping):
-            return Mapping(entries=(), where=change.where), ()
-        keys = (str(part) for detail in error.errors() for part in path_of(change, detail["loc"])[:1])
-        wrong = tuple(dict.fromkeys(keys))
-        return _without(change, frozenset(wrong)), wrong
-    return change, None
-
-
 def _identity(tree: Mapping) -> Mapping:
     return tree
 
@@ -396,7 +245,7 @@ def _variant(
             tree = _with_network(merged, with_vlans_as_mappings(topology.network(use, path)))
         except ScenarioError as error:
             problems.extend(error.problems)
-            tree = _without(merged, frozenset({"topology"}))
+            tree = without_keys(merged, frozenset({"topology"}))
             doubts = (doubts or ValidationGaps()) | NO_NETWORK
     # A change edits the expanded commands, and it can add steps that name a state.
     tree = change(expand_linux_states(split_changed_groups(tree), []))
@@ -463,34 +312,6 @@ def _with_network(tree: Mapping, base: Node) -> Mapping:
     key = tree.key("network") or Scalar(value="network", text="network", where=base.where)
     rest = tuple((k, v) for k, v in tree.entries if k.text != "network")
     return keep_deletions(Mapping(entries=(*rest, (key, joined)), where=tree.where), base, own)
-
-
-def _normalise(node: Node) -> Node:
-    """Expand the shorthand for the topology and for VLAN lists to mappings, in a scenario or variant."""
-    return map_values(node, _long_form)
-
-
-def _long_form(key: str, value: Node) -> Node:
-    match key:
-        case "topology" if not _is_null(value):
-            return topology.use_as_mapping(value)
-        case "network":
-            return with_vlans_as_mappings(value)
-        case _:
-            return value
-
-
-def _is_null(node: Node) -> bool:
-    return isinstance(node, Scalar) and node.value is None
-
-
-def _without(tree: Mapping, names: frozenset[str]) -> Mapping:
-    """Return the YAML tree without the given top-level keys, and with topology shorthand expanded."""
-    normal = _normalise(tree)
-    if not isinstance(normal, Mapping):
-        raise AssertionError("expected the transformed tree to be a mapping")
-    entries = tuple((key, value) for key, value in normal.entries if key.text not in names)
-    return Mapping(entries=entries, where=tree.where)
 
 
 # Check that a scenario's expectations distinguish its fault variants from its fix variants.

@@ -188,6 +188,9 @@ class _ReceiverSelector:
         self._stream = stream
         self._audience = Audience.NON_MEMBERS if unasked else subject.audience
         self._hosts = tuple(_candidates(history.plan, subject))
+        if subject.only is not None:
+            only = frozenset(subject.only)
+            self._hosts = tuple(host for host in self._hosts if host in only)
         if unasked and subject.audience is Audience.MEMBERS:
             members = history.members
             self._hosts = tuple(

@@ -45,6 +45,8 @@ class Subject:
     names: tuple[str, ...]
     from_s: float
     until_s: float
+    only: tuple[str, ...] | None = optional(None)
+    """In a control, the hosts to which the audience is limited, because the fix checks no others."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

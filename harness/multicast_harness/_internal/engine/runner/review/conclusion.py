@@ -54,25 +54,28 @@ def with_stored_review(outcome: Outcome, folder: Path) -> Outcome:
 
 
 def apply_review(outcome: Outcome) -> Outcome:
-    """Fail a fix that its controls refute, and add a doubt for each control that has no result."""
+    """Fail a fix that its controls refute, and add a doubt for each control that leaves it unproved."""
     review = outcome.review
     if outcome.status is not Status.PASSED:
         return outcome
-    doubts = list(review.doubts)
+    doubts, file = list(review.doubts), str(outcome.plan.file)
     for control in review.open_controls:
         reason = (
             f"it is unknown whether {control.fault} would violate the expectations of the fix "
             f"{outcome.plan.variant}: {control.reason}"
         )
         code = AssumptionCode.UNEVALUATED_CONTROL
-        doubts.append(code.assumption(file=str(outcome.plan.file), reason=reason, fault=control.fault))
+        doubts.append(code.assumption(file=file, line=control.line, reason=reason, fault=control.fault))
+    for control in review.omitted_faults:
+        code, fix = AssumptionCode.UNPROVED_FIX, outcome.plan.variant
+        doubts.append(code.assumption(file=file, line=control.line, reason=control.reason, fix=fix))
     outcome = replace(outcome, review=replace(review, doubts=tuple(doubts)))
     return _fail_fix(outcome) if review.refutes_fix else outcome
 
 
 def _fail_fix(outcome: Outcome) -> Outcome:
     """Fail the expectation that ends last, so that every kind of report shows the failed control."""
-    controls = outcome.review.controls
+    controls = [control for control in outcome.review.controls if control.state is ControlState.MET]
     last = max(
         outcome.verdicts,
         key=lambda verdict: (end_time_s(verdict.expectation), verdict.expectation.where.line),

@@ -17,6 +17,10 @@ class ControlState(StrEnum):
     MET = "met"
     """The fault meets the expectations too."""
     UNEVALUATED = "unevaluated"
+    INEFFECTIVE = "ineffective"
+    """The fix omits the fault, which violates the expectations with and without the change."""
+    UNPROVED = "unproved"
+    """The fix omits the fault, which violates the expectations, and the change cannot be tried on it."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -27,6 +31,10 @@ class Control:
     state: ControlState
     backend: str
     reason: str = ""
+    is_direct: bool = True
+    """Whether the run of the fix differs from the fault only in its change."""
+    line: int = 0
+    """The line of the fix in its file."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -38,13 +46,32 @@ class Review:
     warnings: tuple[Problem, ...] = ()
 
     @property
+    def proves_fix(self) -> bool:
+        """Whether a fault violates the expectations of the fix, and meets them with the change."""
+        return any(control.state is ControlState.VIOLATED for control in self.controls)
+
+    @property
     def refutes_fix(self) -> bool:
-        """Whether every fault variant meets the expectations of the fix."""
-        return {control.state for control in self.controls} == {ControlState.MET}
+        """Whether the expectations of the fix also hold without its change.
+
+        If the fix contains a fault, an unrelated fault that the change does not repair has no effect.
+        """
+        states = {control.state for control in self.controls}
+        if any(control.is_direct for control in self.controls):
+            states.discard(ControlState.INEFFECTIVE)
+        return states == {ControlState.MET}
 
     @property
     def open_controls(self) -> tuple[Control, ...]:
-        """The controls without a result, unless another control has confirmed the fix."""
-        if any(control.state is ControlState.VIOLATED for control in self.controls):
+        """The controls without a result, unless another control has proved the fix."""
+        if self.proves_fix:
             return ()
         return tuple(control for control in self.controls if control.state is ControlState.UNEVALUATED)
+
+    @property
+    def omitted_faults(self) -> tuple[Control, ...]:
+        """The faults that a fix omits and is not shown to repair, unless the fix is proved or refuted."""
+        if self.proves_fix or self.refutes_fix:
+            return ()
+        states = {ControlState.INEFFECTIVE, ControlState.UNPROVED}
+        return tuple(control for control in self.controls if control.state in states)
