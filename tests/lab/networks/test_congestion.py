@@ -65,6 +65,20 @@ def test_udp_flood_drops_only_unmarked_datagrams_and_is_named_as_the_cause(run):
     assert explain(history, plain, "n1", "n2", 0.1).passes
 
 
+def test_stream_with_priority_does_not_compete_for_the_full_queue(run):
+    traffic = (
+        f"marked: {{group: 239.1.1.2, dscp: ef, start: 1ms, {FEED}}}, "
+        "video: {group: 239.1.1.1, senders: n3, receivers: n2, size: 1400, rate: 350/s}"
+    )
+    expect = "{deliver: marked, result: all}"
+    outcome, history = run(
+        "netns", expect=expect, end_s=1.5, impair="rate: 2Mbit/s, priority: ef", traffic=traffic
+    )
+    assert any(load.dropped for load in history.queue_loads)
+    assert outcome.status is Status.PASSED
+    assert "competing-senders" not in [item.parameter("cause") for item in outcome.assumptions]
+
+
 @pytest.mark.usefixtures("kernel")
 def test_tcp_flow_resumes_after_crashes_and_pauses(run):
     steps = (

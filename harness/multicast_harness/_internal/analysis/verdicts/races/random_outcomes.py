@@ -34,6 +34,7 @@ from multicast_harness._internal.plan.types.model import (
     ExpectReport,
     ExpectStop,
     Plan,
+    PlanStream,
 )
 from multicast_harness._internal.plan.types.routing import following_interfaces
 from multicast_harness._internal.plan.types.tools import PlanTool
@@ -174,6 +175,8 @@ class RandomOutcomes:
     def _competes_for(self, load: QueueLoad, pair: Pair, evaluated: Evaluated) -> bool:
         from multicast_harness._internal.analysis.explanation import explain  # noqa: PLC0415  most links lose nothing
 
+        if self._overtakes(pair.stream, load):
+            return False
         from_s = max(load.from_s, evaluated.from_s, pair.stream.start_s)
         at_s = max(from_s, (from_s + min(load.at_s, evaluated.until_s)) / 2)
         if not self._history.send_times.competes(pair.stream, pair.sender, at_s):
@@ -184,6 +187,18 @@ class RandomOutcomes:
         egress = physical_link(*((hop.device, hop.port) for hop in hops))
         is_on_path = load.sender in egress if load.sender else load.receiver in ingress
         return (is_on_path or None in results) and False not in results
+
+    def _overtakes(self, stream: PlanStream, load: QueueLoad) -> bool:
+        """Return whether a stream uses the priority queue of a link, and a load is in its other queue."""
+        if load.priority or self._plan.linux_hosts:  # a "linux" command can change the DSCP
+            return False
+        dscp = self._plan.dscp_of(stream.name)
+        has_priority = set()
+        for end in self._plan.impaired_ever:
+            for item in end.impairments:
+                if (item.rate_bit_s, item.queue_bytes) == (load.rate_bit_s, load.queue_bytes):
+                    has_priority.add(dscp in item.priority)
+        return has_priority == {True}
 
     def _pairs(self, expectation: Expectation, tool: PlanTool | None) -> Iterator[Pair]:
         if (subject := getattr(expectation, "subject", None)) is not None:
