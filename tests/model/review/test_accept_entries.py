@@ -13,6 +13,14 @@ from multicast_harness._internal.plan.build import build
 from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, fix, write_scenario
 
 ANY_PROFILE_VALUE = {"code": "profile-value", "why": "measured"}
+CLUSTER = """\
+scenario: A cluster
+duration: 40s
+network: {switches: {sw1: {profile: unmanaged}}, nodes: {vm: {count: 3, on: sw1}}}
+traffic: {ha: {corosync: vm, transport: knet}}
+expect: [{cluster: ha, at: 39s, ring: whole}]
+accept: [{code: built-in-program, why: reviewed}]
+"""
 
 
 def predict_strictly(path, *options):
@@ -23,7 +31,7 @@ def predict_strictly(path, *options):
 def test_printed_entries_are_sufficient_and_necessary(tmp_path, capsys, expectation):
     assert predict_strictly(write_scenario(tmp_path, expect=[expectation])) == ExitCode.UNVERIFIED
     lines = [line for line in capsys.readouterr().out.splitlines() if line.lstrip().startswith("- {")]
-    entries = yaml.safe_load("\n".join(lines))
+    entries = yaml.safe_load("\n".join(lines).replace("REASON", "reviewed"))
 
     assert predict_strictly(write_scenario(tmp_path, expect=[expectation], accept=entries), "--json") == 0
     result = json.loads(capsys.readouterr().out)
@@ -69,6 +77,47 @@ def test_entry_never_accepts_a_failure(tmp_path, fixed):
 def test_entry_needs_a_known_code_and_a_reason(tmp_path, entry):
     with pytest.raises(ScenarioError):
         load_scenario(write_scenario(tmp_path, accept=[entry]))
+
+
+def test_placeholder_is_not_a_review(tmp_path):
+    variants = {"a": {"accept": [{**ANY_PROFILE_VALUE, "why": "REASON"}]}}
+    path = write_scenario(
+        tmp_path, expect=[STOPS], accept=[{"code": "mtu", "why": "known"}], variants=variants
+    )
+    outcome = predict(path).outcome
+    assert (outcome.is_unverified, outcome.accepted) == (True, ())
+    (warning,) = outcome.plan.warnings
+    assert "why: REASON" in path.read_text().splitlines()[warning.line - 1]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("fault", "subjects"),
+    [
+        ("timeline: [{at: 10s, pause: vm3}, {at: 22s, resume: vm3}]", []),
+        ("timeline: [{at: 10s, impair: {between: [vm3, sw1], loss: 6%}}]", ["lossy-link"]),
+    ],
+)
+def test_parameterless_entry_of_an_earlier_release_covers_only_the_pause(tmp_path, fault, subjects):
+    path = tmp_path / "cluster.scenario.yaml"
+    path.write_text(CLUSTER + fault)
+    outcome = predict(path).outcome
+    assert outcome.assumptions
+    assert [item.parameter("subject") for item in outcome.open_assumptions] == subjects
+
+
+@pytest.mark.slow
+def test_entry_that_quotes_a_reason_is_accepted_as_printed(tmp_path, capsys):
+    path = tmp_path / "cluster.scenario.yaml"
+    text = CLUSTER.replace("transport: knet", "transport: knet, token: 1s, consensus: 1s").partition(
+        "accept"
+    )[0]
+    path.write_text(text)
+    assert predict_strictly(path) == ExitCode.UNVERIFIED
+    (entry,) = (line.strip() for line in capsys.readouterr().out.splitlines() if "- {code" in line)
+    assert "reason" in yaml.safe_load(entry)[0]["parameters"]
+    path.write_text(f"{text}accept:\n  {entry.replace('REASON', 'reviewed')}\n")
+    assert predict_strictly(path) == ExitCode.PASSED
 
 
 def test_stored_and_merged_results_keep_accepted_entries(tmp_path, monkeypatch):

@@ -22,6 +22,7 @@ from ..scenario.sections.tools import CorosyncSettings, CorosyncUse
 from ..scenario.source import FilePosition, Mapping, Node, Scalar
 from ..site.cluster import Transport
 from ..site.corosync_keys import ONLY_KNET
+from ..verdict.acceptance import KNET_PAUSE
 from .path_firewalls import PathFirewalls
 from .resolve.names import Loc
 from .types.conditional import AssumptionCondition, ConditionalAssumption
@@ -274,11 +275,13 @@ def _timeline_faults(plan: Plan, tool: PlanCorosync) -> Iterator[Assumption]:
             # By default, a knet link goes down after half of the token timeout.
             is_long = pause.until_s == action.at_s > pause.from_s + tool.token_s / 2
             if is_long and action.kind is ActionKind.RESUME:
-                lines.setdefault(_KNET_PAUSE, action.line)
+                lines.setdefault(KNET_PAUSE, action.line)
         if action.partitions and _is_partial(action.partitions, nodes):
-            lines.setdefault(_PARTIAL_PARTITION, action.line)
-    for reason, line in lines.items():
-        yield AssumptionCode.BUILT_IN_PROGRAM.assumption(file=str(plan.file), line=line, reason=reason)
+            lines.setdefault("partial-partition", action.line)
+    for subject, line in lines.items():
+        reason = _KNET_PAUSE if subject == KNET_PAUSE else _PARTIAL_PARTITION
+        code = AssumptionCode.BUILT_IN_PROGRAM
+        yield code.assumption(file=str(plan.file), line=line, reason=reason, subject=subject)
 
 
 def _is_partial(partitions: tuple[Partition, ...], nodes: list[str]) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 
 from multicast_harness._internal.assumptions import MAX_SHOWN, Assumption, summarize
 from multicast_harness._internal.text import count
-from multicast_harness._internal.verdict.acceptance import Acceptance
+from multicast_harness._internal.verdict.acceptance import PLACEHOLDER, Acceptance
 
 _INDENT = "    "
 
@@ -63,8 +63,8 @@ def accept_hint(assumptions: Iterable[Assumption]) -> list[str]:
     """Return the lines that show the narrowest ``accept`` entries. They must be printed without wrapping."""
     import yaml  # noqa: PLC0415  needed only after a strict failure
 
-    lines = ["after a review, add this to the scenario or variant, and replace REASON:", "accept:"]
-    for entry in dict.fromkeys(Acceptance.narrowest(assumption, "REASON") for assumption in assumptions):
+    lines = [f"after a review, add this to the scenario or variant, and replace {PLACEHOLDER}:", "accept:"]
+    for entry in dict.fromkeys(Acceptance.narrowest(assumption, PLACEHOLDER) for assumption in assumptions):
         text = yaml.safe_dump(entry.as_data(), default_flow_style=True, sort_keys=False, width=math.inf)
         lines.append(f"  - {text.strip()}")
     return lines
