@@ -10,7 +10,6 @@ from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.emit.data import required_ways
 from multicast_harness._internal.emit.model import Kind
-from multicast_harness._internal.engine.batch import alternatives as search_module
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.switches.settings import vlan_settings
@@ -81,11 +80,6 @@ set interfaces ge-0/0/2 unit 0 family ethernet-switching vlan members cluster
 set vlans cluster vlan-id 20
 set vlans office vlan-id 30
 """
-
-
-@pytest.fixture(autouse=True)
-def _no_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(search_module, "_CPU_PER_TRIAL_S", 60)
 
 
 def _write_scenario(

@@ -12,13 +12,13 @@ import pytest
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.cli import execute
-from multicast_harness._internal.engine.batch import alternatives as search_module
 from multicast_harness._internal.engine.batch.alternatives import (
     AlternativeSearch,
     Evaluation,
     Profiles,
     with_alternatives,
 )
+from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.engine.runner.sensitivity import FILE, Sensitivity
@@ -56,11 +56,6 @@ variants:
 """
 
 
-@pytest.fixture(autouse=True)
-def _no_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(search_module, "_CPU_PER_TRIAL_S", 60)
-
-
 @pytest.fixture
 def file(tmp_path: Path) -> Path:
     path = tmp_path / "rack.scenario.yaml"
@@ -91,7 +86,7 @@ def _search(
         profile = changed.get("juniper-ex", profiles.load("juniper-ex"))
         return Evaluation(("it fails" if fails(profile) else "it passes",), _used(*uses(profile)))
 
-    return AlternativeSearch(evaluate({}), evaluate, {}).run(limit)
+    return AlternativeSearch(evaluate({}), evaluate, {}, Batch()).run(limit)
 
 
 def _reversals(found: Sensitivity) -> dict[str, str]:
@@ -121,18 +116,13 @@ def test_value_that_only_an_alternative_uses_joins_the_search() -> None:
 def test_no_value_is_harmless_until_every_combination_is_tried(limit: int, harmless: int) -> None:
     found = _search(lambda _: False, lambda _: ("fast_leave", "lookup", "report_suppression"), limit)
     assert len(found.harmless) == harmless
-    assert ("only 6 of 7 combinations" in found.remarks[0]) == (not harmless)
-
-
-def test_search_that_runs_out_of_time_drops_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(search_module, "_CPU_PER_TRIAL_S", -1)
-    assert not _search(lambda _: False, lambda _: ("lookup",)).harmless
+    assert ("only 6 of up to 7 combinations" in found.remarks[0]) == (not harmless)
 
 
 def test_nothing_is_dropped_if_two_profiles_have_the_same_name() -> None:
     verdict = Evaluation(("it passes",), _used("lookup"))
     custom = {"juniper-ex.profile.yaml": profiles.load("juniper-ex")}
-    assert not AlternativeSearch(verdict, lambda _: verdict, custom).run(100).harmless
+    assert not AlternativeSearch(verdict, lambda _: verdict, custom, Batch()).run(100).harmless
 
 
 def test_reversal_states_that_a_value_cannot_be_measured() -> None:

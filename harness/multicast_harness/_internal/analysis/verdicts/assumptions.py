@@ -46,6 +46,7 @@ from .model import Status, Verdict
 from .paths import networks_until
 from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
+from .reach import isolation_time_s
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
 from .vendor_defaults import Domain, Evaluated
@@ -112,6 +113,8 @@ class Selector:
         candidates = self._plan.conditional_assumptions
         tool = _tool_of(self._plan, expectation)
         evaluated = _evaluated(self._history, expectation)
+        if any(item.condition is AssumptionCondition.DEFAULT_USED for item in candidates):
+            evaluated = replace(evaluated, isolated_s=isolation_time_s(self._plan, expectation))
 
         def holds(item: ConditionalAssumption) -> bool:
             if item.condition is AssumptionCondition.DEFAULT_USED:

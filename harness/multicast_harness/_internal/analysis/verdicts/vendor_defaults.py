@@ -12,6 +12,7 @@ settings.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -52,7 +53,8 @@ _LINK_LOCAL_MACS = (b"\x01\x00\x5e\x00\x00", b"\x33\x33\x00\x00\x00\x01")
 class Evaluated:
     """The multicast traffic that an expectation evaluates.
 
-    ``inspected`` names the switches whose state the expectation checks.
+    ``inspected`` names the switches whose state the expectation checks. From ``isolated_s`` on, no working
+    links lead to the receivers, so the activity of the switches is irrelevant.
     """
 
     groups: frozenset[Address] = frozenset()
@@ -62,6 +64,7 @@ class Evaluated:
     inspected: frozenset[str] = frozenset()
     from_s: float
     until_s: float
+    isolated_s: float = math.inf
 
 
 class Domain:
@@ -99,7 +102,7 @@ class Domain:
     def depends_on(self, name: str, setting: str) -> bool:
         """Return whether changing a profile setting on the named switch could change the verdict."""
         switch = self.switches.get(name)
-        if switch is None:
+        if switch is None or self._evaluated.isolated_s < self._evaluated.from_s:
             return False
         return any(self._uses(version, setting) for version in self._versions_of(switch))
 
@@ -132,6 +135,7 @@ class Domain:
                 changes.setdefault(action.target, []).append(action.behaviour[self.dialect])
         started = self._history.started
         is_predicted = started is not None and started.backend == "model"
+        until_s = min(self._evaluated.until_s, math.nextafter(self._evaluated.isolated_s, -math.inf))
         return {
             switch.name: _Switch(
                 name=switch.name,
@@ -139,7 +143,7 @@ class Domain:
                 on_path=bool(self._ports.get(switch.name)),
                 is_native=switch.data_plane is not DataPlane.EMULATED and not is_predicted,
                 did=replay(
-                    self._history.switches.until(switch.name, self._evaluated.until_s),
+                    self._history.switches.until(switch.name, max(until_s, 0.0)),
                     self.dialect.name.lower(),
                     groups,
                     self._ports.get(switch.name, ()),
@@ -491,6 +495,14 @@ def _topology_change(_: _Switch, domain: Domain) -> bool:
     return domain.saw(ActionKind.TOPOLOGY_CHANGE)
 
 
+EXACT_RULES = frozenset(
+    {"querier_needs_address", "learn_router_from_zero", "querier_defaults.zero_address_wins"}
+)
+"""The settings that a run has not used only if no switch had any occasion to apply them.
+
+Changing any number of these unused settings gives the same run. The other rules estimate the effect of one
+change, which does not rule out an effect in combination.
+"""
 _Rule = Callable[[_Switch, Domain], bool]
 _ALWAYS_ACTIVE: dict[str, _Rule] = {"snooping": _snooping, "mld_snooping": _snooping}
 _WHILE_SNOOPING: dict[str, _Rule] = {

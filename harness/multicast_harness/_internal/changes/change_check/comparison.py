@@ -141,7 +141,7 @@ class NetworkComparison:
 
         custom = one_hour_scenario(self.network.today.draft).profiles
         custom |= one_hour_scenario(self.network.planned.draft).profiles
-        return AlternativeSearch(baseline, evaluate, custom).run(limit, "the result")
+        return AlternativeSearch(baseline, evaluate, custom, campaign).run(limit, "the result")
 
     def _evaluation(self, *, can_fence: bool) -> Evaluation:
         """Describe the properties of the comparison that decide the exit code."""

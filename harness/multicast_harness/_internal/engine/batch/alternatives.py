@@ -4,17 +4,19 @@ The search changes one value, then two values together, and so on. All switches 
 together. If a prediction uses a further unverified value, that value joins the search.
 
 Values that change the verdict remain assumptions, so the search continues without them. The other values are
-harmless only if every combination of their alternatives has been predicted.
+harmless only if every combination of their alternatives has been predicted, or is equivalent to a predicted
+combination. A change is *inert* in a prediction if the run is the same with it, as long as the run can affect
+an expectation. Any number of inert changes are inert together, so the search extends a combination only with
+the other changes.
 """
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from itertools import combinations, product
 from math import prod
 
+from multicast_harness._internal.analysis.verdicts.reach import Influence, find_influence
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import HarnessError, ScenarioError
 from multicast_harness._internal.plan.build import build
@@ -24,7 +26,6 @@ from multicast_harness._internal.scenario import loader, profiles
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value, with_values
-from ..runner.backends import MODEL
 from ..runner.cached_assumptions import cacheable_assumptions, restore_paths
 from ..runner.outcome import Outcome
 from ..runner.predict import Prediction
@@ -39,10 +40,10 @@ from ..runner.sensitivity import (
 )
 from .coordinator import Batch
 
-_CPU_PER_TRIAL_S = 0.03
-"""The CPU time that a search may use for each combination that its limit allows.
+_WORK_PER_TRIAL = 2000
+"""The ``Batch.work`` that a search may use for each combination that its limit allows.
 
-Most predictions are faster, so the limit on the number of combinations usually ends a search reproducibly.
+Most predictions need less, so this bound ends only the search for a large plan.
 """
 _NOT_MEASURABLE = frozenset(
     {
@@ -63,42 +64,52 @@ _Changes = tuple[tuple[Unknown, object], ...]
 class Evaluation:
     """A verdict and the assumptions that it used.
 
-    ``clauses`` describes each part of the verdict, and has the same length for all alternatives.
+    ``clauses`` describes each part of the verdict, and has the same length for all alternatives. Without
+    ``influence``, no change is inert.
     """
 
     clauses: tuple[str, ...]
     assumptions: tuple[Assumption, ...]
+    influence: Influence | None = None
+
+    def is_inert(self, unknown: Unknown, value: object) -> bool:
+        """Return whether another value for a setting is known to leave the evaluated run unchanged."""
+        if self.influence is None:
+            return False
+        is_used = unknown in map(unknown_of, self.assumptions)
+        return self.influence.is_inert(unknown[1], value, is_used=is_used)
 
 
 class AlternativeSearch:
     """Tries the alternatives of the vendor defaults that ``baseline`` used.
 
     ``evaluate`` returns the verdict with the given profiles in place of the original profiles. ``custom``
-    holds the scenario's custom profiles.
+    holds the scenario's custom profiles. ``batch`` is the batch in which ``evaluate`` predicts.
     """
 
     def __init__(
-        self, baseline: Evaluation, evaluate: Callable[[Profiles], Evaluation], custom: Profiles
+        self, baseline: Evaluation, evaluate: Callable[[Profiles], Evaluation], custom: Profiles, batch: Batch
     ) -> None:
         self._baseline = baseline
         self._evaluate = evaluate
         self._custom = custom
+        self._batch = batch
         self._seen: dict[Unknown, Assumption] = {}
         self._open: dict[Unknown, tuple[object, ...]] = {}
         """The alternatives of the values that have not changed the verdict so far."""
-        self._tried: set[_Changes] = set()
+        self._tried: dict[_Changes, Evaluation] = {}
         self._decisive: list[Assumption] = []
         self._add(baseline.assumptions)
 
     def run(self, limit: int, subject: str = "the verdict") -> Sensitivity:
         """Try at most ``limit`` combinations. ``subject`` names the verdict in the remarks."""
-        deadline_s = time.process_time() + limit * _CPU_PER_TRIAL_S
+        max_work = self._batch.work + limit * _WORK_PER_TRIAL
         for changes in self._untried():
-            if len(self._tried) >= limit or time.process_time() > deadline_s:
+            if len(self._tried) >= limit or self._batch.work >= max_work:
                 needed = len(self._tried) + self._count_untried()
                 remark = (
-                    f"{subject} was predicted for only {len(self._tried)} of {needed} combinations of "
-                    "unverified vendor defaults; raise the limit for alternatives to test them all"
+                    f"{subject} was predicted for only {len(self._tried)} of up to {needed} combinations "
+                    "of unverified vendor defaults; raise the limit for alternatives to test them all"
                 )
                 return Sensitivity(decisive=tuple(self._decisive), remarks=(remark,))
             self._try(changes)
@@ -132,22 +143,35 @@ class AlternativeSearch:
                     break
 
     def _combinations(self, unknowns: list[Unknown]) -> Iterator[_Changes]:
-        for size in range(1, len(unknowns) + 1):
-            for chosen in combinations(unknowns, size):
-                for values in product(*(self._open[unknown] for unknown in chosen)):
-                    yield tuple(zip(chosen, values, strict=True))
+        """Yield the combinations by size. The caller must try each combination before it takes the next."""
+        choices = [(unknown, value) for unknown in unknowns for value in self._open[unknown]]
+        # Even an inert change is tried alone, because its prediction can report a further setting.
+        yield from ((choice,) for choice in choices)
+        level: dict[tuple[int, ...], Evaluation] = {(): self._baseline}
+        while level:
+            larger: set[tuple[int, ...]] = set()
+            for indices, evaluation in level.items():
+                changed = {choices[index][0] for index in indices}
+                for index, (unknown, value) in enumerate(choices):
+                    if unknown not in changed and not evaluation.is_inert(unknown, value):
+                        larger.add(tuple(sorted((*indices, index))))
+            level = {}
+            for indices in sorted(larger):
+                changes = tuple(choices[index] for index in indices)
+                yield changes
+                level[indices] = self._tried[changes]
 
     def _count_untried(self) -> int:
         tried = sum(self._open.keys() >= dict(changes).keys() for changes in self._tried)
         return prod(len(values) + 1 for values in self._open.values()) - 1 - tried
 
     def _try(self, changes: _Changes) -> None:
-        self._tried.add(changes)
         try:
             found = self._evaluate(self._changed_profiles(changes))
         except (ScenarioError, ValueError):
             # For example, the scenario configures an IGMP version that the switch would not support.
             found = Evaluation(("the model rejects the configuration",), ())
+        self._tried[changes] = found
         if found.clauses == self._baseline.clauses:
             self._add(found.assumptions)
             return
@@ -205,28 +229,27 @@ def plan_sensitivity(
     batch: Batch,
     *,
     when: str = "",
-    predicted: Outcome | None = None,
+    observed: tuple[str, ...] | None = None,
 ) -> Sensitivity:
     """Try the alternatives for ``plan``, which must be the plan of ``variant`` apart from seed and speed.
 
-    ``when`` distinguishes the verdicts of several plans in messages, as in " with the fix". ``predicted`` is
-    the model's outcome for ``plan``, if the caller already has it.
+    ``when`` distinguishes the verdicts of several plans in messages, as in " with the fix". Nothing is tried
+    if the predicted statuses differ from the ``observed`` statuses, for example because a control has failed.
     """
 
     def predict(changed: Profiles) -> tuple[tuple[str, ...], Evaluation]:
         other = _plan_like(plan, variant, changed) if changed else plan
-        if changed or predicted is None:
-            statuses, assumptions = batch.answer(_verdict_of, other)
-        else:
-            statuses, assumptions = _verdict_of(Prediction(outcome=predicted, records=()))
+        statuses, assumptions, influence = batch.answer(_verdict_of, other)
         clauses = (
             f"the expectation in line {expectation.where.line} {_EFFECTS[status]}{when}"
             for expectation, status in zip(other.expectations, statuses, strict=True)
         )
-        return statuses, Evaluation(tuple(clauses), restore_paths(assumptions, other))
+        return statuses, Evaluation(tuple(clauses), restore_paths(assumptions, other), influence)
 
     statuses, baseline = predict({})
-    search = AlternativeSearch(baseline, lambda changed: predict(changed)[1], variant.profiles)
+    if observed not in {None, statuses}:
+        return Sensitivity(statuses=statuses)
+    search = AlternativeSearch(baseline, lambda changed: predict(changed)[1], variant.profiles, batch)
     return replace(search.run(limit, f"the verdict{when}"), statuses=statuses)
 
 
@@ -245,8 +268,7 @@ def with_alternatives(outcome: Outcome, limit: int, batch: Batch | None = None) 
         rebuilt = _plan_like(plan, variant, {})
         if rebuilt != plan and digest(rebuilt) != digest(plan):  # equality is much cheaper to test
             return outcome
-        predicted = outcome if outcome.backend == MODEL and outcome.other is None else None
-        found = plan_sensitivity(variant, plan, limit, batch or Batch(), predicted=predicted)
+        found = plan_sensitivity(variant, plan, limit, batch or Batch(), observed=statuses_of(outcome))
     except (HarnessError, KeyError):  # the model rejects the plan, or the file has changed
         return outcome
     for run in filter(None, (outcome, outcome.other)):
@@ -258,5 +280,7 @@ def _plan_like(plan: Plan, variant: LoadedVariant, changed: Profiles) -> Plan:
     return replace(build(variant.with_profiles(changed)), seed=plan.seed, speed=plan.speed)
 
 
-def _verdict_of(prediction: Prediction) -> tuple[tuple[str, ...], tuple[Assumption, ...]]:
-    return statuses_of(prediction.outcome), vendor_defaults(cacheable_assumptions(prediction))
+def _verdict_of(prediction: Prediction) -> tuple[tuple[str, ...], tuple[Assumption, ...], Influence]:
+    outcome = prediction.outcome
+    used = vendor_defaults(cacheable_assumptions(prediction))
+    return statuses_of(outcome), used, find_influence(outcome.plan, prediction.elapsed_s)

@@ -57,7 +57,8 @@ class Cache:
         import pickle  # noqa: PLC0415  most commands finish without using the cache
 
         # The file belongs to the user and is as trusted as Python's own bytecode cache.
-        return BatchResult(question=question, wanted=pickle.loads(answer), is_earlier=True)  # noqa: S301
+        wanted, work = pickle.loads(answer)  # noqa: S301
+        return BatchResult(question=question, wanted=wanted, work=work, is_earlier=True)
 
     def store(self, answer: BatchResult[Any]) -> None:
         """Store a prediction result in the cache for later runs."""
@@ -65,7 +66,7 @@ class Cache:
             return
         import pickle  # noqa: PLC0415  as above
 
-        kept = pickle.dumps(answer.wanted)
+        kept = pickle.dumps((answer.wanted, answer.work))
         try:
             if self._room <= 0:
                 self.folder.mkdir(mode=0o700, parents=True, exist_ok=True)

@@ -30,13 +30,15 @@ If the function raises a ``HarnessError``, that error becomes the result for the
 class Batch:
     """Runs predictions on a cluster, or locally in at most ``jobs`` processes (None means one per core).
 
-    ``is_broken`` is true if some results are missing because of an interrupt or a cluster failure.
+    ``is_broken`` is true if some results are missing because of an interrupt or a cluster failure. ``work``
+    adds up the sizes of the predictions that the caller has received, whether or not they were cached.
     """
 
     jobs: int | None = None
     cluster: Cluster | None = None
     cache: Cache | None = None
     is_broken: bool = field(default=False, init=False)
+    work: int = field(default=0, init=False)
 
     def answers(
         self, ask: Extractor[Wanted], plan_of: PlanFactory, size: int
@@ -47,6 +49,8 @@ class Batch:
         """
         with closing(self._arriving(ask, plan_of, size)) as arriving:
             for found in processes.in_index_order(self._noted(arriving)):
+                if isinstance(found, BatchResult):
+                    self.work += found.work
                 yield found.wanted if isinstance(found, BatchResult) else found
 
     def answer(self, ask: Extractor[Wanted], plan: Plan) -> Wanted:

@@ -12,6 +12,9 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.model import Plan
 from ..runner.predict import Prediction, predict_or_interrupt
 
+_EVENTS_PER_DEVICE = 15
+"""The number of simulated events that take about as long as planning and evaluating one host or switch."""
+
 Wanted = TypeVar("Wanted")
 Extractor = Callable[[Prediction], Wanted]
 """A function that extracts a result from a prediction that produced verdicts.
@@ -25,11 +28,13 @@ on the prediction and must not contain file paths, because the same scenario may
 class BatchResult(Generic[Wanted]):
     """The result of one prediction in a batch, with the digest of the request.
 
-    ``is_earlier`` is true if an earlier run cached the result.
+    ``is_earlier`` is true if an earlier run cached the result. ``work`` is the size of the prediction in
+    simulated events. Unlike CPU time, it depends only on the plan.
     """
 
     question: str
     wanted: Wanted
+    work: int
     is_earlier: bool = False
 
 
@@ -40,7 +45,8 @@ def answer(plan: Plan, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessE
         return found.outcome.error
     started = found.records[0]
     assert isinstance(started, Started)
-    return BatchResult(question=request_digest(started.plan_digest, ask), wanted=ask(found))
+    work = found.events + _EVENTS_PER_DEVICE * (len(plan.hosts) + len(plan.switches))
+    return BatchResult(question=request_digest(started.plan_digest, ask), wanted=ask(found), work=work)
 
 
 def request_digest(plan_digest: str, ask: Extractor[Wanted]) -> str:

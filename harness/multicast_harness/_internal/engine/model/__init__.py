@@ -7,6 +7,8 @@ therefore always produces the same records.
 
 from __future__ import annotations
 
+import math
+
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.model import Plan
 from ..common.base import Emit, Options
@@ -27,6 +29,8 @@ class ModelBackend:
 
     ``hosts_speed`` is the speed-up factor of the lab that the simulation is compared with. The factor matters
     because Linux hosts in that lab measure the Older Version Querier Present Timeout in whole real seconds.
+
+    After a run, ``events`` and ``elapsed_s`` hold the values of its ``Simulation``.
     """
 
     name = "model"
@@ -43,6 +47,8 @@ class ModelBackend:
         self._joins_after_s = joins_after_s
         self._apart_s = apart_s
         self._hosts_speed = hosts_speed
+        self.events = 0
+        self.elapsed_s = math.inf
 
     def refusals(self, plan: Plan) -> tuple[str, ...]:
         """Return a message for each part of the plan that cannot be simulated."""
@@ -66,11 +72,13 @@ class ModelBackend:
             raise LabError("; ".join(self.refusals(plan)))
         from .simulation import Simulation  # noqa: PLC0415
 
-        Simulation(
+        simulation = Simulation(
             plan,
             emit,
             settles_in_s=self._settles_in_s,
             joins_after_s=self._joins_after_s,
             apart_s=self._apart_s,
             hosts_speed=self._hosts_speed,
-        ).run()
+        )
+        simulation.run()
+        self.events, self.elapsed_s = simulation.events, simulation.elapsed_s

@@ -93,6 +93,11 @@ class Simulation:
         """The number of events processed so far, counting frame arrivals and timer expiries."""
         return self._agenda.events
 
+    @property
+    def elapsed_s(self) -> float:
+        """The scenario seconds since the devices started, which includes the time before the timeline."""
+        return self._agenda.now
+
     def machines(self) -> Iterator[SnoopingSwitch]:
         """Yield the state machines of all switches, with IGMP before MLD for each switch."""
         for switch in self.network.switches.values():

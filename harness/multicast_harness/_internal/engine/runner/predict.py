@@ -6,14 +6,16 @@ and comparisons. The records stay in memory, and are identical to the records th
 
 from __future__ import annotations
 
+import math
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.plan.types.model import Plan
 from ..common.base import Options
+from ..model import ModelBackend
 from .backends import MODEL, create
 from .events import Listener, ignore
 from .limit_locations import check_supported
@@ -25,11 +27,15 @@ from .recorder import MemoryStore, RunMonitor
 class Prediction:
     """The predicted result of a plan.
 
-    If the plan was rejected, ``records`` is empty and the outcome has an error.
+    If the plan was rejected, ``records`` is empty and the outcome has an error. ``events`` counts the
+    simulated events, and ``elapsed_s`` is the simulated time including the network's start-up. Only the model
+    sets these two fields.
     """
 
     outcome: Outcome
     records: tuple[Record, ...]
+    events: int = 0
+    elapsed_s: float = math.inf
 
 
 def predict(
@@ -67,7 +73,10 @@ def predict(
         explains_fault=explains_fault,
     )
     broke = watch.run(Options(folder=Path()))
-    return Prediction(outcome=watch.outcome(broke), records=tuple(memory.records))
+    prediction = Prediction(outcome=watch.outcome(broke), records=tuple(memory.records))
+    if isinstance(chosen, ModelBackend):
+        return replace(prediction, events=chosen.events, elapsed_s=chosen.elapsed_s)
+    return prediction
 
 
 def predict_or_interrupt(plan: Plan, backend: str = MODEL) -> Prediction:

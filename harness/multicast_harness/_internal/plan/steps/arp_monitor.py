@@ -96,7 +96,7 @@ class ArpMonitors:
     """Runs the ARP monitors of all active-backup bonds along a timeline."""
 
     def __init__(self, network: PlannedNetwork, streams: Iterable[PlanStream]) -> None:
-        self._paths = FramePaths(network)
+        self._paths = FramePaths(network.hosts, network.links, network.impaired, network.bonds)
         self._streams = tuple(streams)
         self._hosts = network.hosts
         self.monitors: dict[str, ArpMonitor] = {}

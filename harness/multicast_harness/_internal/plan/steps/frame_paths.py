@@ -1,29 +1,35 @@
 """Track along a timeline where a flooded frame can get to, given the state of the links and bonds.
 
-Only faults that drop every frame count. Snooping, filters and partitions do not affect ARP, which is the
-traffic that this module is meant for.
+Only faults that drop every frame count. Snooping, filters and partitions are ignored, so the result is exact
+for ARP, and is an upper bound for multicast.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterable, Sequence
 
 from ..resolve.device_names import chassis_of
 from ..resolve.reachability import breadth_first_search
-from ..topology.bonds import HOST_PORT
+from ..topology.bonds import HOST_PORT, PlannedBond
 from ..topology.links import host_cable, link_cable
-from ..topology.network import PlannedNetwork
 from ..types.impairment import FrameKind
-from ..types.model import Action, ActionKind, End
+from ..types.model import Action, ActionKind, End, ImpairedEnd, PlanHost, PlanLink
 from .mii_monitor import select_member
 
 
 class FramePaths:
     """The links of a network with their current state. Actions must be passed in chronological order."""
 
-    def __init__(self, network: PlannedNetwork) -> None:
-        links = (*network.links, *(link for bond in network.bonds for link in bond.all_links))
-        cables = [(host_cable(host), host.up) for host in network.hosts]
+    def __init__(
+        self,
+        hosts: Iterable[PlanHost],
+        links: Iterable[PlanLink],
+        impaired: Iterable[ImpairedEnd],
+        bonds: Sequence[PlannedBond] = (),
+    ) -> None:
+        links = (*links, *(link for bond in bonds for link in bond.all_links))
+        cables = [(host_cable(host), host.up) for host in hosts]
         cables += [(link_cable(link), link.up) for link in links]
         self._peers: dict[End, End] = {}
         self._ports: dict[str, list[End]] = defaultdict(list)
@@ -34,9 +40,9 @@ class FramePaths:
             self._ports[far.device].append(far)
             if not is_up:
                 self._down.update((near, far))
-        self._impairments = {entry.end: entry.impairments for entry in network.impaired}
+        self._impairments = {entry.end: entry.impairments for entry in impaired}
         self._active: dict[str, str | None] = {}
-        for bond in network.bonds:
+        for bond in bonds:
             plugged = [link.a[1] for link in bond.links if link.up]
             self._active[bond.device.chassis] = select_member(bond.written, plugged, None)
         self._floods: dict[tuple[End, FrameKind], frozenset[End]] = {}
