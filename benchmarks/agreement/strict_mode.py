@@ -1,6 +1,6 @@
 """Check that the result of strict mode depends only on the scenario.
 
-python -m benchmarks.agreement.strict_mode [--generated N] [--sample N] [--exhaustive]
+python -m benchmarks.agreement.strict_mode [--generated N] [--sample N] [--exhaustive] [--search-only]
 
 Each bundled variant is predicted, and its vendor defaults and random values are varied as in strict mode.
 This happens twice, with an empty prediction cache and with the cache that the first pass has filled. Both
@@ -11,6 +11,7 @@ the empty cache, for the variants that report a default. Controls use no cache, 
 --generated replaces the bundled variants with the first N scenarios of support/scenarios/vendor_networks.py.
 --exhaustive also runs a search that prunes nothing. A default is "missed" if only the exhaustive search keeps
 it as an assumption, and "surplus" if only the pruned search does.
+--search-only does not vary the random values, which takes most of the time.
 """
 
 from __future__ import annotations
@@ -87,7 +88,7 @@ def generated_variants(count: int) -> Iterator[LoadedVariant]:
         yield variant
 
 
-def measure(variant: LoadedVariant, *, exhaustive: bool = False) -> Measurement | None:
+def measure(variant: LoadedVariant, *, exhaustive: bool = False, repeats: bool = True) -> Measurement | None:
     """Evaluate a variant in strict mode. Return None if the model cannot predict it."""
     outcome = predict(build(variant)).outcome
     if outcome.status is None:
@@ -97,10 +98,10 @@ def measure(variant: LoadedVariant, *, exhaustive: bool = False) -> Measurement 
         began_s = time.process_time()
         found = _search(variant, outcome, STRICT_ALTERNATIVES, cold_batch)
         cpu_s = time.process_time() - began_s
-        cold = with_repetitions(found.apply(outcome), cold_batch)
+        cold = with_repetitions(found.apply(outcome), cold_batch) if repeats else found.apply(outcome)
         warm_batch = Batch(jobs=1, cache=cache.Cache(Path(folder) / "predictions"))
         warm = _search(variant, outcome, STRICT_ALTERNATIVES, warm_batch).apply(outcome)
-        warm = with_repetitions(warm, warm_batch)
+        warm = with_repetitions(warm, warm_batch) if repeats else warm
     reported, kept = _defaults_of(outcome), _defaults_of(cold)
     expected = _exhaustively_kept(variant) if exhaustive else kept
     return Measurement(
@@ -135,13 +136,14 @@ def main() -> int:
     parser.add_argument("--generated", type=int, metavar="N")
     parser.add_argument("--sample", type=int, metavar="N", help="use only N of the bundled files")
     parser.add_argument("--exhaustive", action="store_true")
+    parser.add_argument("--search-only", action="store_true")
     options = parser.parse_args()
     variants = (
         generated_variants(options.generated) if options.generated else bundled_variants(options.sample)
     )
     results = []
     for variant in variants:
-        if result := measure(variant, exhaustive=options.exhaustive):
+        if result := measure(variant, exhaustive=options.exhaustive, repeats=not options.search_only):
             results.append(result)
             if not result.is_correct or result.surplus:
                 print(result, flush=True)

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
+from multicast_harness._internal.analysis.verdicts.defaults.reach import find_influence
 from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.reach import find_influence
 from multicast_harness._internal.engine.batch import alternatives, cache
 from multicast_harness._internal.engine.batch.alternatives import with_alternatives
 from multicast_harness._internal.engine.batch.coordinator import Batch

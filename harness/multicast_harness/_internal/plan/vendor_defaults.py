@@ -1,6 +1,6 @@
 """Find the unverified default values from vendor profiles that the switches in a plan rely on.
 
-``analysis.verdicts.vendor_defaults`` later selects the values that a verdict depends on.
+``analysis.verdicts.defaults`` later selects the values that a verdict depends on.
 """
 
 from __future__ import annotations

@@ -41,15 +41,15 @@ from ..observations.history import History
 from ..observations.model import ClusterLost
 from ..observations.program_groups import groups_of_programs
 from .crashes import merge_assumptions
+from .defaults.reach import isolation_time_s
+from .defaults.vendor_defaults import Domain, Evaluated
 from .host_load import end_time_s
 from .model import Status, Verdict
 from .paths import networks_until
 from .races.neighbour_expiry import neighbour_expiry_assumptions
 from .races.random_outcomes import RandomOutcomes
-from .reach import isolation_time_s
 from .reassembly import reassembly_assumptions, tool_reassembly_assumptions
 from .router_joins import program_route_assumptions, static_route_assumptions
-from .vendor_defaults import Domain, Evaluated
 
 if TYPE_CHECKING:
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync

@@ -20,8 +20,8 @@ from multicast_harness._internal.analysis.explanation.trace import explain
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Queried
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
+from multicast_harness._internal.analysis.verdicts.defaults.switch_activity import replay
 from multicast_harness._internal.analysis.verdicts.paths import egress_ports
-from multicast_harness._internal.analysis.verdicts.switch_activity import replay
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.engine.runner.predict import Prediction, predict
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of, vendor_defaults

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from math import prod
 
-from multicast_harness._internal.analysis.verdicts.reach import Influence, find_influence
+from multicast_harness._internal.analysis.verdicts.defaults.reach import Influence, find_influence
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.errors import HarnessError, ScenarioError
 from multicast_harness._internal.plan.build import build

@@ -40,8 +40,8 @@ from multicast_harness._internal.plan.types.routing import following_interfaces
 from multicast_harness._internal.plan.types.tools import PlanTool
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 from multicast_harness._internal.scenario.profiles import DataPlane
+from ..defaults.vendor_defaults import Domain, Evaluated
 from ..pairs import Pair, select
-from ..vendor_defaults import Domain, Evaluated
 from .report_times import DelayedUpdate, delayed_updates
 
 HEAVY_LOSS = 0.05

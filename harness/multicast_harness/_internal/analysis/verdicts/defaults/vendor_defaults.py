@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.net.protocols.dialect import (
     Dialect,
     is_link_local_group,
@@ -32,8 +33,7 @@ from multicast_harness._internal.net.wire.pim import Hello
 from multicast_harness._internal.plan.types.model import Action, ActionKind, PlanHost, PlanStream
 from multicast_harness._internal.plan.types.routing import following_interfaces
 from multicast_harness._internal.scenario.profiles import DataPlane
-from ..observations.history import History
-from .paths import egress_ports, networks_until, reachable_switches
+from ..paths import egress_ports, networks_until, reachable_switches
 from .switch_activity import Activity, replay
 
 _SMALL_TABLE = 100

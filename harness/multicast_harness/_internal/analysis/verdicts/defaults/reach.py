@@ -13,8 +13,8 @@ from multicast_harness._internal.net.protocols.snooping_config import SnoopingCo
 from multicast_harness._internal.plan.steps.frame_paths import FramePaths
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import ActionKind, Audience, Expectation, Plan, Subject
-from .host_load import end_time_s
-from .races.random_outcomes import snooping_configurations
+from ..host_load import end_time_s
+from ..races.random_outcomes import snooping_configurations
 from .vendor_defaults import EXACT_RULES
 
 _INDIRECT_ACTIONS = frozenset({ActionKind.PAUSE, ActionKind.RECONFIGURE, ActionKind.CHANGE_OVER})

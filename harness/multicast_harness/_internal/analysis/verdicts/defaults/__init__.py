@@ -1,0 +1,1 @@
+"""Decide which unverified vendor defaults can affect a verdict."""
