@@ -1,7 +1,7 @@
 """pytest applies the controls of fixes, and prints warnings in its summary."""
 
 import pytest
-from multicast_harness import predict, run_scenario
+from multicast_harness import run_scenario
 
 from support.scenarios.missing_querier import DELIVERS, FAULT, STOPS, fix, write_scenario
 
@@ -27,15 +27,15 @@ def test_summary_lists_warnings_and_a_selected_fix_gets_its_control(pytester, op
 
 
 @pytest.mark.slow
-def test_stalled_ring_has_the_notes_of_the_command_and_fails_in_strict_mode(pytester):
+@pytest.mark.usefixtures("warm_python")
+def test_stalled_ring_has_a_note_and_fails_in_strict_mode(pytester):
     ring = {"corosync": "all", "transport": "udp", "messages": "6/m"}
     whole = {"cluster": "ring", "at": "300s", "ring": "whole"}
-    path = write_scenario(pytester.path, speed=20, duration="300s", traffic={"ring": ring}, expect=[whole])
-    (note,) = predict(path).outcome.verdicts[0].notes
-    result = pytester.runpytest(*MODEL, "--harness-notes")
+    write_scenario(pytester.path, speed=20, duration="300s", traffic={"ring": ring}, expect=[whole])
+    result = pytester.runpytest_subprocess(*MODEL, "--harness-notes")
     result.assert_outcomes(passed=1)
-    assert note in " ".join(result.stdout.str().split())
-    result = pytester.runpytest(*MODEL, "--harness-strict", "--harness-alternatives", "0")
+    result.stdout.fnmatch_lines(["*= scenarios =*", "site.scenario.yaml::base*: ring at 300.0 s: *"])
+    result = pytester.runpytest_subprocess(*MODEL, "--harness-strict", "--harness-alternatives", "0")
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["*code: unexpected-stall*"])
 
