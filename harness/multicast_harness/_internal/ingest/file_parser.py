@@ -18,11 +18,13 @@ from ..facts.gaps import Gap, GapKind
 from ..net.wire.malformed import Malformed
 from ..scenario.cluster_config.read import read as read_cluster
 from ..scenario.source.decoding import decode
+from ..scenario.source.reader import MAX_DEPTH
 from ..secrets import redact
 from ..site.cluster import ClusterConfig
 from ..site.devices import Device
 from .bundles import STDIN, InputFileError, Member, MemberKind
 from .bundles.file_sets import NetworkFiles
+from .bundles.limits import MAX_CONFIGURATION_BYTES
 from .bundles.service_files import service_of
 from .configs.base.line_coverage import LineCoverage, LineStatus
 from .configs.base.line_rules import Impact
@@ -30,6 +32,7 @@ from .configs.base.platform import Platform
 from .configs.linux.hosts import cluster_text
 from .configs.pasted import with_host
 from .configs.read import Configuration, detect_platform, read_all
+from .configs.syntax.nesting import find_excess_nesting
 from .configs.unsupported import unsupported_format
 from .draft.evidence import Evidence
 from .draft.neighbours.netbox import with_commas
@@ -202,7 +205,7 @@ class FileParser:
             problem = "logs and captures are not imported; use mcast diagnose"
             return replace(file, status=FileStatus.LOG, problem=problem)
         try:
-            text = _as_saved(member, member.text())
+            text = _read_text(member, MAX_CONFIGURATION_BYTES)
             if service_of(member):
                 return replace(file, status=FileStatus.SERVICE)
             return self._parse_file(file, text, _platform_of(member, text, platform))
@@ -223,7 +226,7 @@ class FileParser:
         if member.kind is MemberKind.LOG if member.snapshot else _is_long_log(member):
             with member.open() as stream:
                 return read_log(stream, source, host=member.host, collected_at=member.collected_at)
-        text = _as_saved(member, member.text(MAX_OUTPUT_BYTES))
+        text = _read_text(member, MAX_OUTPUT_BYTES)
         return read(with_commas(text), source, host=member.host, command=member.command, parse=self._read_all)
 
     def _read_all(self, text: str, source: str, platform: str) -> tuple[Configuration, ...]:
@@ -281,8 +284,14 @@ class FileParser:
         return replace(file, status=FileStatus.UNRECOGNISED, problem=problem)
 
 
-def _as_saved(member: Member, text: str) -> str:
-    """Protect the text of a host's own file from the repair of typography, which is meant for pasted text."""
+def _read_text(member: Member, limit: int) -> str:
+    """Return the text of a file. Raises InputFileError if it exceeds ``limit`` bytes or is nested too deeply.
+
+    A host's own file is protected from the repair of typography, which is meant for pasted text.
+    """
+    text = member.text(limit)
+    if line := find_excess_nesting(text):
+        raise InputFileError(f"{member.name} is nested more than {MAX_DEPTH} levels deep in line {line}")
     is_saved = isinstance(member, NetworkFiles) or member.path or _SAVED_FILE.search(member.name)
     return mark_typography(text) if is_saved else text
 

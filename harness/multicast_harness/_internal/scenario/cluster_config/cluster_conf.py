@@ -26,15 +26,11 @@ from multicast_harness._internal.site.cluster import (
     Transport,
 )
 from multicast_harness._internal.site.corosync_keys import CMAN_ROOT, find_key, key_names
+from ..source.reader import MAX_DEPTH
 from ..source.suggestions import closest
 from .cmap import or_default, read_times, with_group
 
 _YES = frozenset({"yes", "on", "1", "true"})
-_MAX_DEPTH = 50
-"""The maximum nesting depth of XML elements.
-
-The limit is at least five times the depth of a real cluster.conf.
-"""
 _TOKEN_S = 10.0
 _RETRANSMITS = 20
 """cman's default token timeout and number of token retransmissions.
@@ -93,9 +89,9 @@ def elements(text: str, file: Path) -> Element:
     def start(name: str, attributes: dict[str, str]) -> None:
         column = parser.CurrentColumnNumber + 1
         element = Element(name=name, attributes=attributes, line=parser.CurrentLineNumber, column=column)
-        if len(opened) > _MAX_DEPTH:
+        if len(opened) > MAX_DEPTH:
             message = (
-                f"elements are nested more than {_MAX_DEPTH} levels deep; this is not a valid cluster.conf"
+                f"elements are nested more than {MAX_DEPTH} levels deep; this is not a valid cluster.conf"
             )
             raise ScenarioError((Problem(file=file, line=element.line, column=column, message=message),))
         opened[-1].children.append(element)

@@ -11,11 +11,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from multicast_harness._internal.errors import Problem
+from ..source.reader import MAX_DEPTH
 
 MAX_LINE_BYTES = 510
 """The maximum length of a line in corosync.conf, because corosync reads lines into a 512-byte buffer."""
-MAX_DEPTH = 20
-"""The maximum nesting depth of sections. Corosync itself uses four levels."""
+_TOO_DEEP = (
+    f'sections are nested more than {MAX_DEPTH} levels deep; a closing "}}" is missing above this line'
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -68,6 +70,8 @@ def parse(text: str, file: Path, problems: list[Problem]) -> Section:
             refusal = f"the line is longer than corosync's limit of {MAX_LINE_BYTES} bytes"
         if refusal:
             problems.append(Problem(file=file, line=number, column=column, message=refusal))
+        if refusal == _TOO_DEEP:
+            return root
     for section in opened[1:]:
         message = f'the section {section.name} is never closed; add a line with "}}"'
         problems.append(Problem(file=file, line=section.line, column=section.column, message=message))
@@ -95,10 +99,7 @@ def _read(words: str, opened: list[Section], number: int, column: int) -> str:
 def _open(words: str, opened: list[Section], number: int, column: int) -> str:
     """Parse a section header. Return an error message if corosync would reject it, or "" otherwise."""
     if len(opened) > MAX_DEPTH:
-        return (
-            f"sections are nested more than {MAX_DEPTH} levels deep; "
-            'a closing "}}" is missing above this line'
-        )
+        return _TOO_DEEP
     name, _, rest = words.partition("{")
     name = name.rstrip(" \t:")
     section = Section(name=name, line=number, column=column)

@@ -29,7 +29,7 @@ MAX_BYTES = 1_000_000
 A scenario that lists a thousand nodes individually is about a tenth of this size.
 """
 MAX_DEPTH = 40
-"""The maximum nesting depth. The scenario language needs nine levels."""
+"""The maximum nesting depth of every input file. The scenario language needs nine levels."""
 MAX_VALUES = 100_000
 """The maximum number of values in a YAML file after aliases are expanded.
 

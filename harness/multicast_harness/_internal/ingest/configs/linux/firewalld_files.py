@@ -8,13 +8,13 @@ from dataclasses import dataclass, field
 from typing import NamedTuple, NoReturn
 from xml.parsers import expat
 
+from multicast_harness._internal.scenario.source.reader import MAX_DEPTH
 from .proxmox.files import SourceLine
 
 MAIN_FILE = "firewalld.conf"
 UNREADABLE = "unreadable"
 """The text that stands for a file that cannot be read."""
 _FREE_TEXT = frozenset({"short", "description"})
-_MAX_DEPTH = 8
 
 
 class ConfigFile(NamedTuple):
@@ -86,7 +86,7 @@ def parse_file(file: ConfigFile) -> Element:
     path = [Element(tag="", file=file)]
 
     def start(tag: str, attributes: dict[str, str]) -> None:
-        if len(path) > _MAX_DEPTH:
+        if len(path) > MAX_DEPTH:
             raise InvalidFileError("the elements are nested too deeply", parser.CurrentLineNumber)
         attributes.pop("prefix", None)
         element = Element(tag=tag, file=file, line=parser.CurrentLineNumber, attributes=attributes)

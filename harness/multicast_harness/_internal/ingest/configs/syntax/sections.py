@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 
 from multicast_harness._internal.ingest.outputs.base.text import Line, parse_prompt
+from multicast_harness._internal.scenario.source.reader import MAX_DEPTH
 from multicast_harness._internal.site.devices import Device
 from ..base.classify import rule_for
 from ..base.line_coverage import Clause, LineCoverage
@@ -55,11 +56,6 @@ _BANNER = re.compile(
     r"(?:\s+(?P<mark>\S.*))?$"
 )
 _MAX_BANNER_LINES = 200
-_MAX_DEPTH = 20
-"""The maximum nesting depth of configuration blocks.
-
-Blocks nested further are treated as being at this depth.
-"""
 _BEGINS = re.compile(
     r"(?:no )?(?:router|line|class-map|policy-map|route-map|(?:ip |mac |ipv6 )?access-list|ip route|vsx"
     r"|snmp-server|snmpv3|ntp|sntp|logging|username|aaa|radius|tacacs|spanning-tree mode|hostname|configure"
@@ -224,7 +220,7 @@ class _BlockBuilder:
         if is_head and (not self._above or self._grammar.heads.match(_expanded_text(self._above[0][1]))):
             self._above.clear()
             self._base = indent
-        while self._above and (self._above[-1][0] >= indent or len(self._above) > _MAX_DEPTH):
+        while self._above and (self._above[-1][0] >= indent or len(self._above) > MAX_DEPTH):
             self._above.pop()
         if self._above:
             self._above[-1][1].children.append(statement)
