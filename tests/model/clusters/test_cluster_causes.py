@@ -61,3 +61,32 @@ def test_different_port_is_named_as_the_cause_with_every_transport(tmp_path, tra
     settings = f"transport: {transport}, except: {{n3: {{port: 5407}}}}"
     verdict = failure_of(tmp_path, HEAD + network + TAIL.replace("cluster_name: pve", settings))
     assert "port 5407" in verdict.cause
+
+
+def delayed_ring(transport, steps, expect="since: 10s, at: 28s, new_rings: 0"):
+    return (
+        "scenario: A delay\nduration: 30s\n"
+        "network: {switches: {sw1: {profile: unmanaged}}, nodes: {n: {count: 2, on: sw1}}}\n"
+        f"traffic: {{ring: {{corosync: n, transport: {transport}}}}}\n"
+        f"timeline: [{steps}]\nexpect: [{{cluster: ring, {expect}}}]\n"
+    )
+
+
+@pytest.mark.parametrize("transport", ["udp", "udpu", "knet", "knet, links: [{on: eth0, ping_timeout: 20s}]"])
+def test_delay_that_breaks_a_ring_is_named_with_every_transport(tmp_path, transport):
+    text = delayed_ring(transport, "{at: 15s, impair: {from: sw1, to: n1, delay: 5s}}")
+    cause = failure_of(tmp_path, text).cause
+    assert "delay 5 s" in cause
+    assert "line 5" in cause
+
+
+@pytest.mark.parametrize(
+    "earlier",
+    [
+        "{at: 1s, impair: {from: sw1, to: n1, delay: 100ms}}",
+        "{at: 1s, impair: {from: sw1, to: n1, delay: 5s}}, {at: 2s, repair: n1}",
+    ],
+)
+def test_short_or_repaired_delay_is_not_blamed_for_a_later_crash(tmp_path, earlier):
+    text = delayed_ring("udpu", f"{earlier}, {{at: 18s, crash: n2}}", "since: 1s, at: 28s, new_rings: 0")
+    assert "delay" not in failure_of(tmp_path, text).cause

@@ -42,6 +42,7 @@ from .routed_path import networks, router_hop
 from .storms import trace_storm_control
 from .subject import BridgeAssumption, TracedDatagram, link_effect
 from .switches import switch_hop
+from .tools.delays import explain_delay
 from .tools.messages import between_cluster_interfaces, cluster_of
 from .tools.start_up import skip_start_up
 from .vxlans import vxlan_hop, vxlan_of
@@ -151,7 +152,8 @@ def _explain_datagram(
     is_explained = any(hop.passes is False and not hop.is_transient for hop in found.hops)
     if cluster is None or delivered or is_explained:
         return found
-    return _explain_stall(case, cluster, delivered) or found
+    delay = explain_delay(history, cluster, 0.0, due_s) if found.summary.startswith(NO_CAUSE) else ""
+    return _explain_stall(case, cluster, delivered) or replace(found, summary=delay or found.summary)
 
 
 def _explain_hops(case: TracedDatagram, number: int, delivered: bool | None) -> Explanation:
@@ -199,12 +201,12 @@ def _assemble(
 
 
 def explain_link_failure(history: History, cluster: PlanCorosync, from_s: float, until_s: float) -> str:
-    """State which kronosnet link went down first in a period, and why. Return "" if no link went down."""
+    """State why the first kronosnet link went down in a period, or else name a delay, or else return ""."""
     changes = (record for record in history.tools.knet.records if isinstance(record, ClusterLink))
     failures = (change for change in changes if change.tool == cluster.number and not change.up)
     first = next((change for change in failures if from_s <= change.at_s <= until_s), None)
     if first is None:
-        return ""
+        return explain_delay(history, cluster, from_s, until_s)
     return explain_down_link(history, cluster, first.link, (first.host, first.peer), first.at_s)
 
 

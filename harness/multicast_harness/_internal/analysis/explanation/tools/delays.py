@@ -1,0 +1,61 @@
+"""Explain a ring that breaks because links delay its packets, although no hop drops them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.phrases import format_time
+from multicast_harness._internal.plan.types.model import Cast
+from ..configured_names import with_port_names
+from ..network_state import NetworkState
+from ..reasons import sentences, with_chassis_names
+from ..routed_path import networks
+from ..subject import TracedDatagram, link_effect
+from .messages import between_cluster_interfaces
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+
+_MIN_SHARE = 0.75
+"""The share of the token timeout from which a delay counts. An idle ring also holds the token."""
+_RECOVERY_TIMEOUTS = 4
+"""The number of token timeouts for which a ring can keep changing after a delay has ended."""
+
+
+def explain_delay(history: History, cluster: PlanCorosync, from_s: float, until_s: float) -> str:
+    """Name the links whose delay explains the last ring change in a period. Return "" if there are none."""
+    changes = (record.at_s for record in history.clusters.records if record.tool == cluster.number)
+    changed_s = max((at_s for at_s in changes if at_s <= until_s), default=0.0)
+    from_s = max(from_s, changed_s - _RECOVERY_TIMEOUTS * cluster.token_s, 0.0)
+    for at_s in (from_s, *(step.at_s for step in history.steps if from_s < step.at_s <= until_s)):
+        scene = NetworkState(history, at_s)
+        for cast in (Cast.UNICAST, Cast.MULTICAST)[: 1 + cluster.transport.needs_multicast]:
+            delays = list(_find_delays(scene, cluster, cast, at_s))
+            total_s = sum(delay_s for delay_s, _ in delays)
+            if total_s >= _MIN_SHARE * cluster.token_s:
+                packets = "the token" if cast is Cast.UNICAST else "multicast messages"
+                effect = (
+                    f"this delays {packets} by up to {format_time(total_s)} around the ring, and the token "
+                    f"timeout is {format_time(cluster.token_s)}"
+                )
+                cause = sentences(scene, *dict.fromkeys(text for _, text in delays), effect)
+                return with_chassis_names(scene, with_port_names(scene, cause))
+    return ""
+
+
+def _find_delays(
+    scene: NetworkState, cluster: PlanCorosync, cast: Cast, at_s: float
+) -> Iterator[tuple[float, str]]:
+    """Yield the longest delay and the description of each delaying link between consecutive nodes."""
+    nodes = [node for node in cluster.hosts if scene.history.clusters.is_running(node, at_s)]
+    stream = replace(cluster.answers()[0], cast=cast)
+    for sender, receiver in zip(nodes, nodes[1:] + nodes[:1], strict=True) if len(nodes) > 1 else ():
+        case = TracedDatagram(scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=at_s)
+        for within, _ in networks(between_cluster_interfaces(case)):
+            for link in within.path_between():
+                impairments = filter(within.frames.is_affected_by, scene.impairments(link.near, at_s)[0])
+                if delay_s := sum(found.delay_s + found.jitter_s for found in impairments):
+                    yield delay_s, link_effect(within, link, within.frames)[1]
