@@ -23,6 +23,21 @@ expect:
   - {deliver: beat, from: 5s, until: 11s, result: none}
   - {deliver: beat, from: 14s, result: all}
 """
+LINUX_BRIDGE = """\
+scenario: The kernel's STP has no edge ports
+source: net/bridge/br_stp.c
+duration: 13s
+speed: SPEED
+network:
+  spanning_tree: {native: NATIVE}
+  bridges: {br0: {snooping: off, stp: {forward_delay: 4s, max_age: 6s, portfast: on}}}
+  nodes: {n1: {on: br0, port: down}, n2: {on: br0}}
+traffic: {beat: {group: 239.1.1.1}}
+timeline: [{at: 1s, link_up: n1}]
+expect:
+  - {deliver: beat, from: 2s, until: 8s, result: none}
+  - {deliver: beat, from: 11s, result: all}
+"""
 # n2 sends nothing after the failure, so only a flush can remove the entry that sw1 has for it.
 STALE_ENTRY = """\
 scenario: Unicast follows the new tree
@@ -63,6 +78,12 @@ def run(folder, text):
 
 def test_port_blocks_after_link_up(tmp_path):
     assert run(tmp_path, BLOCKING).status is Status.PASSED
+
+
+@pytest.mark.parametrize(("native", "speed"), [("on", 1), ("off", 10)])
+def test_linux_bridge_ignores_portfast_as_the_kernel_does(tmp_path, native, speed):
+    text = LINUX_BRIDGE.replace("NATIVE", native).replace("SPEED", str(speed))
+    assert run(tmp_path, text).status is Status.PASSED
 
 
 @pytest.mark.parametrize("profile", ["class-d", "linux-bridge"])

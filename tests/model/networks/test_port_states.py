@@ -34,6 +34,7 @@ expect: [{expect}]
 """
 SLOW = "{profile: class-d, stp: {portfast: off}}"
 ONE_SWITCH = f"switches: {{sw1: {SLOW}}}, nodes: {{n: {{count: 2, on: sw1}}}}"
+NAMED_PORT = "nodes: {n1: {on: 'sw1:g1'}, n2: {on: sw1}}"
 FLAP = "{at: 5s, link_down: n1}, {at: 10s, link_up: n1}"
 RING = """
   switches: {{sw: {{count: 3, profile: class-d{stp}}}}}, nodes: {{n1: {{on: sw2}}, n2: {{on: sw3}}}},
@@ -114,8 +115,42 @@ def test_forwarding_port_keeps_its_other_impairments(variant):
     ],
 )
 def test_delay_follows_the_settings(variant, switch, expected):
-    network = f"switches: {{sw1: {{{switch}}}}}, nodes: {{n1: {{on: 'sw1:g1'}}, n2: {{on: sw1}}}}"
+    network = f"switches: {{sw1: {{profile: class-d, {switch}}}}}, {NAMED_PORT}"
     assert blocks(build(variant(network, FLAP))) == expected
+
+
+@pytest.mark.parametrize(
+    ("section", "switch", "is_blocked"),
+    [
+        ("bridges", "stp: {}, ports: {g1: {}}", True),
+        ("bridges", "stp: {portfast: on}, ports: {g1: {portfast: on}}", True),
+        ("switches", "profile: linux-4.19, emulated: on, stp: {}, ports: {g1: {}}", True),
+        ("switches", "profile: ovs, stp: {}, ports: {g1: {}}", True),
+        ("switches", "profile: ovs, stp: {mode: rstp}, ports: {g1: {}}", False),
+        ("switches", "profile: cumulus, stp: {}, ports: {g1: {}}", False),
+        ("bridges", "stp: {mode: rstp}, ports: {g1: {}}", False),
+        ("bridges", "ports: {g1: {}}", False),
+    ],
+)
+def test_stp_of_software_bridges_has_no_edge_ports(variant, section, switch, is_blocked):
+    plan = build(variant(f"{section}: {{sw1: {{{switch}}}}}, {NAMED_PORT}", FLAP))
+    assert blocks(plan) == ([("sw1:g1", 10, 40)] if is_blocked else [])
+
+
+@pytest.mark.parametrize(
+    ("settings", "steps", "is_assumed"),
+    [
+        ("", FLAP, True),
+        ("", "{at: 5s, crash: n1}, {at: 10s, boot: n1}", True),
+        ("", "{at: 10s, restart_node: n1}", True),
+        ("", "{at: 5s, link_down: [sw1, sw2]}, {at: 10s, link_up: [sw1, sw2]}", False),
+        (", stp: {mode: rstp}", FLAP, False),
+    ],
+)
+def test_edge_ports_of_linux_bridge_in_a_tree_are_an_assumption(variant, settings, steps, is_assumed):
+    network = RING.format(stp=settings, tree=", spanning_tree: on").replace("class-d", "linux-bridge")
+    assumptions = build(variant(network, steps)).assumptions
+    assert any(("subject", "edge-ports") in found.parameters for found in assumptions) is is_assumed
 
 
 @pytest.mark.parametrize(("starts_s", "until_s"), [(3, 28), (20, 45)])

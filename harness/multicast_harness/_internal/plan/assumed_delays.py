@@ -27,6 +27,7 @@ def assumed_delays(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
             started.update(variant.scenario.network.switches)
     yield from assumed_without_tree(variant, started)
     yield from _assumed_roots(plan)
+    yield from _assumed_edge_ports(variant, plan)
     for name, switch in variant.scenario.network.switches.items():
         if name not in blocking or switch.stp is None:
             continue
@@ -36,6 +37,28 @@ def assumed_delays(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
             # The real delay can only be shorter if the spanning tree is off, or if it detects edge ports.
             is_longest = key == "mode" or (key == "auto_edge" and not switch.stp.auto_edge)
             yield found.with_parameters(bound="upper") if is_longest else found
+
+
+def _assumed_edge_ports(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption if a host's link comes up on a software bridge whose protocol is unspecified."""
+    network = variant.scenario.network
+    if not network.spanning_tree or plan.native_trees:
+        return
+    started: set[str] = set()
+    for action in plan.actions:
+        if action.kind is ActionKind.RESTART_NODE:
+            started.update(chassis_of(host.switch) for host in plan.interfaces_of(action.target))
+        for host in plan.hosts if action.kind is ActionKind.LINK_UP else ():
+            if End(device=host.switch, port=host.port) in action.ends:
+                started.add(chassis_of(host.switch))
+    for name, switch in network.switches.items():
+        names = {f"{name}{number}" for number in range(1, switch.count + 1)} if switch.count else {name}
+        if switch.stp is None and switch.is_software_bridge and started & names:
+            reason = (
+                f"the host ports of {name} are assumed to be edge ports, but {switch.profile} has those only "
+                'with RSTP; specify "stp: {mode: stp}" or "stp: {mode: rstp}"'
+            )
+            yield _assume(variant, (name,), reason).with_parameters(subject="edge-ports", switch=name)
 
 
 def _assumed_roots(plan: Plan) -> Iterator[Assumption]:

@@ -16,7 +16,6 @@ from multicast_harness._internal.scenario.sections.bonds import LacpRate
 from multicast_harness._internal.scenario.sections.links import SpanningTree
 from multicast_harness._internal.scenario.sections.network import Network
 from multicast_harness._internal.scenario.sections.switch_ports import ALL_VLANS, DEFAULT_VLAN
-from multicast_harness._internal.scenario.sections.switch_tree import is_edge_port
 from multicast_harness._internal.site.link_rules import UNTAGGED
 from ..resolve.names import ErrorCollector, Names
 from .broadcast_domains import Domain, attach_host
@@ -142,7 +141,7 @@ class LiveLinkFinder:
         return is_trunk or self._blocks(end)
 
     def _blocks(self, end: SwitchEnd) -> bool:
-        return not self._is_native and not is_edge_port(end.chassis.written.stp, end.port)
+        return not self._is_native and not end.chassis.written.is_edge_port(end.port)
 
     def _reject_tags(self, links: Sequence[PhysicalLink]) -> None:
         for link in links:

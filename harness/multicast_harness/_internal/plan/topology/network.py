@@ -190,7 +190,7 @@ def uses_port_model(network: Network) -> bool:
         vlans = (switch.vlans or {}).values()
         if switch.ports or switch.mlag_peer or not switch.vlan_aware:
             return True
-        if switch.stp is not None and not switch.stp.portfast:
+        if not switch.is_edge_port():
             return True
         if vlans and (switch.bond or switch.vlan_snooping is False):
             return True

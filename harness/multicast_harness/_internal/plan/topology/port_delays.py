@@ -7,12 +7,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
-from multicast_harness._internal.scenario.sections.switch_tree import (
-    SwitchTree,
-    TreeMode,
-    is_edge_port,
-    is_rapid_link,
-)
+from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
 from multicast_harness._internal.site.port_trees import port_delay_s
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc
@@ -44,7 +39,7 @@ class PortDelays:
         self._portfast: dict[Place, bool] = {}
         for place in wiring.port_fields:
             if (named := self._named(place)) is not None and named.portfast is not None:
-                self._portfast[place] = named.portfast
+                self._portfast[place] = self._entries[chassis_of(place[0])].is_edge_port(named)
 
     def _named(self, place: Place) -> SwitchPort | None:
         entry = self._entries.get(chassis_of(place[0]))
@@ -175,8 +170,12 @@ class PortDelays:
         tree = self._trees.get(switch.chassis)
         peer_tree = self._trees.get(chassis_of(port.peer)) if port.peer_kind is PeerKind.SWITCH else None
         loc: Loc = self._locs[switch.chassis]
-        blocks, auto_edge = not is_edge_port(tree, named), tree is not None and tree.auto_edge
-        if tree is not None and peer_tree is not None and not (named and named.portfast):
+        entry = self._entries[switch.chassis]
+        blocks, auto_edge = not entry.is_edge_port(named), tree is not None and tree.auto_edge
+        if tree is not None and entry.lacks_edge_ports:
+            setting, line = f"the STP of {switch.profile} has none", tree.lines.get("mode")
+            loc = (*loc, "stp")
+        elif tree is not None and peer_tree is not None and not (named and named.portfast):
             blocks, auto_edge = not is_rapid_link(tree, peer_tree), False
             setting, line = f"mode: {tree.mode}", tree.lines.get("mode")
             loc = (*loc, "stp", "mode")

@@ -7,7 +7,7 @@ from pydantic import Field, model_validator
 
 from ..fields import Length, OnOff
 from ..strict import Strict
-from .switch_ports import SourceLines, SwitchPort
+from .switch_ports import SourceLines
 
 
 class TreeMode(StrEnum):
@@ -27,7 +27,11 @@ class SwitchTree(Strict):
         False, description="If on, an RSTP port that receives no BPDU becomes an edge port after 3 s."
     )
     portfast: OnOff = Field(
-        True, description="Whether ports that lead to hosts are edge ports, unless a port specifies it."
+        True,
+        description=(
+            "Whether ports that lead to hosts are edge ports, unless a port specifies it. A Linux bridge and "
+            "Open vSwitch have edge ports only with RSTP."
+        ),
     )
     lines: SourceLines = Field(default_factory=dict, description="The configuration line of each key.")
 
@@ -46,13 +50,6 @@ class SwitchTree(Strict):
         if self.auto_edge and self.mode is TreeMode.STP:
             raise ValueError('"auto_edge" requires RSTP; add "mode: rstp"')
         return self
-
-
-def is_edge_port(tree: SwitchTree | None, port: SwitchPort | None) -> bool:
-    """Return whether a port that leads to a host forwards as soon as its link is up."""
-    if port is not None and port.portfast is not None:
-        return port.portfast
-    return tree is None or tree.portfast
 
 
 def is_rapid_link(tree: SwitchTree, peer: SwitchTree) -> bool:

@@ -8,7 +8,8 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, mo
 
 from ..fields import VLANS, Address, Count, DeviceName, Duration, Group, Length, Names, OnOff, VlanKey
 from ..group_ranges import Groups
-from ..profiles.loader import MAX_GROUPS
+from ..profiles.loader import MAX_GROUPS, load
+from ..profiles.model import DataPlane
 from ..storm_control import StormControl
 from ..strict import Strict
 from ..values import parse_words
@@ -17,7 +18,7 @@ from .firewall import ForwardFirewall
 from .port_filters import AclEntry, PrivateVlan
 from .queriers import MldQuerierSetting, QuerierSetting
 from .switch_ports import AclName, PortName, SourceLines, SwitchPort, check_members
-from .switch_tree import SwitchTree
+from .switch_tree import SwitchTree, TreeMode
 
 MAX_SWITCHES = 9999
 """The maximum number of switches. A port's MAC address has four decimal digits for the switch number."""
@@ -415,6 +416,28 @@ class Switch(SwitchSettings):
         if self.vlan_snooping and not self.vlan_aware:
             raise ValueError('"vlan_snooping: on" requires a VLAN-aware bridge; remove "vlan_aware: off"')
         return self
+
+    @property
+    def is_software_bridge(self) -> bool:
+        """Whether the profile is that of a Linux bridge or Open vSwitch, even if a lab emulates it."""
+        try:
+            profile = load(self.profile)
+        except ValueError:  # a custom profile, or an unknown name that the planner reports
+            return False
+        return profile.data_plane is not DataPlane.EMULATED or profile.vendor == "Linux"
+
+    @property
+    def lacks_edge_ports(self) -> bool:
+        """Whether the switch runs the STP of Linux or Open vSwitch, which ignores ``portfast``."""
+        return self.stp is not None and self.stp.mode is TreeMode.STP and self.is_software_bridge
+
+    def is_edge_port(self, port: SwitchPort | None = None) -> bool:
+        """Return whether a port that leads to a host forwards as soon as its link is up."""
+        if self.lacks_edge_ports:
+            return False
+        if port is not None and port.portfast is not None:
+            return port.portfast
+        return self.stp is None or self.stp.portfast
 
     def groups_refused_on(self, port: str) -> tuple[str, ...]:
         """Return the groups whose reports the switch ignores on a named port."""
