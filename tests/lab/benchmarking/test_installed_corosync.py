@@ -10,7 +10,7 @@ from multicast_harness._internal.analysis.observations.model import ClusterLink,
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 
-from benchmarks.agreement import cluster_agreement
+from benchmarks.agreement import cluster_agreement, cluster_start_up
 from benchmarks.agreement.cluster_agreement_cases.generator import generate
 from support import REPOSITORY
 
@@ -40,3 +40,11 @@ def test_corosync_and_the_model_agree_on_membership_and_quorum(tmp_path: Path) -
         assert cluster_agreement.differences(case, tmp_path).states == [], case
         records += read(folder)
     assert {ClusterLink, ClusterMtu, ClusterQuorum} <= set(map(type, records))
+
+
+def test_corosync_and_the_built_in_node_agree_on_a_late_address() -> None:
+    command = (sys.executable, "-m", cluster_start_up.__name__, "--at-once", "6", "start-brief-address-*")
+    compared = subprocess.run(
+        command, cwd=REPOSITORY, capture_output=True, text=True, timeout=240, check=False
+    )
+    assert compared.stdout.splitlines()[-1:] == ["agrees: 3"], compared.stdout + compared.stderr

@@ -33,7 +33,7 @@ from .model import Hop, HopKind
 from .reasons import Evidence, possible_cause, root_cause, root_causes, sentences
 from .receiver_groups import lacks_route
 from .subject import HEADER_BYTES, TracedDatagram
-from .tools.messages import is_in_ring
+from .tools.messages import describe_unusable_address, is_in_ring
 
 
 def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = None) -> Hop:  # noqa: PLR0911  one per obstacle
@@ -49,8 +49,8 @@ def sender_hop(case: TracedDatagram, number: int, wire: TracedDatagram | None = 
         return _stopped_hop(case, hop, why)
     if number < 0:
         return _stopped_hop(case, hop, f"does not start sending until {format_time(stream.start_s)}")
-    if paused := _describe_pause(case, sender):
-        return _stopped_hop(case, hop, paused)
+    if why := _describe_pause(case, sender) or describe_unusable_address(case, (wire or case).sender):
+        return _stopped_hop(case, hop, why)
     flow = case.scene.history.flow(stream.number, sender)
     linux = trace_linux_state(case, sender)
     was_sent = any(first <= number < end for first, end in flow.sent)
@@ -147,6 +147,8 @@ def receiver_hop(case: TracedDatagram, *, unwanted: str, reached: bool, delivere
     """
     host = case.scene.hosts[case.receiver]
     hop = Hop(kind=HopKind.RECEIVER, device=host.name, port="eth0", passes=True, why="")
+    if not delivered and (why := describe_unusable_address(case, host.name)):
+        return _stopped_hop(case, hop, why)
     if unwanted:
         flooded = f"{unwanted}, but the datagram still reaches its interface"
         return _stopped_hop(case, hop, flooded if delivered else unwanted)

@@ -23,6 +23,7 @@ from .hosts import explain_reverse_path_drop
 from .model import Hop, HopKind
 from .reasons import sentences
 from .subject import TracedDatagram
+from .tools.messages import describe_unusable_address
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -231,7 +232,9 @@ class KnetTracer:
         )
 
     def _why_not_sent(self, packet: TracedDatagram, node: str, size: int) -> str:
-        if stopped := self._why_not_running(node, packet.at_s):
+        if stopped := self._why_not_running(node, packet.at_s) or describe_unusable_address(
+            packet, packet.sender
+        ):
             return stopped
         mtu = packet.scene.hosts[packet.sender].mtu
         if size > mtu and not trace_linux_state(packet, node):
@@ -242,7 +245,9 @@ class KnetTracer:
         )
 
     def _why_not_received(self, packet: TracedDatagram, node: str) -> str:
-        if stopped := self._why_not_running(node, packet.at_s):
+        if stopped := self._why_not_running(node, packet.at_s) or describe_unusable_address(
+            packet, packet.receiver
+        ):
             return stopped
         if elsewhere := explain_reverse_path_drop(packet, packet.source):
             return f"drops the packet because {elsewhere}"

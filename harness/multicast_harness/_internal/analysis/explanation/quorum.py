@@ -15,7 +15,7 @@ from multicast_harness._internal.plan.workloads.quorum_rules import (
 )
 from ..observations.history import History
 from ..observations.model import ClusterQuorum
-from ..observations.phrases import format_time
+from ..observations.phrases import describe_address_problem, format_time
 from .configured_names import with_port_names
 from .network_state import NetworkState
 from .reasons import sentences, with_chassis_names
@@ -34,13 +34,17 @@ def explain_quorum(history: History, cluster: PlanCorosync, node: str, at_s: flo
         return sentences(scene, f"{node} has stopped corosync")
     if history.clusters.is_paused(node, at_s):
         return sentences(scene, f"{node} is paused")
+    addresses = [
+        f"{node} {describe_address_problem(found.problem, found.address, found.port)}"
+        for found in history.clusters.unusable_addresses(cluster.number, node, at_s)
+    ]
     state = history.clusters.quorum(cluster.number, node, at_s)
     if state is None:
         has_reports = history.clusters.quorum_reports(cluster.number, node) is not None
-        return sentences(scene, f"{node} has not reported any votes") if has_reports else ""
+        return sentences(scene, f"{node} has not reported any votes", *addresses) if has_reports else ""
     case = _QuorumCase(scene, cluster, state, at_s)
     clauses = case.why_quorate() if state.quorate else case.why_not_quorate()
-    return with_chassis_names(scene, with_port_names(scene, sentences(scene, *clauses)))
+    return with_chassis_names(scene, with_port_names(scene, sentences(scene, *clauses, *addresses)))
 
 
 def explain_device_vote(history: History, cluster: PlanCorosync, node: str, at_s: float) -> str:

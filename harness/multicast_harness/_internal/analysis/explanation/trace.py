@@ -43,7 +43,7 @@ from .storms import trace_storm_control
 from .subject import BridgeAssumption, TracedDatagram, link_effect
 from .switches import switch_hop
 from .tools.delays import explain_delay
-from .tools.messages import between_cluster_interfaces, cluster_of
+from .tools.messages import between_cluster_interfaces, cluster_of, with_later_address
 from .tools.start_up import skip_start_up
 from .vxlans import vxlan_hop, vxlan_of
 
@@ -69,10 +69,10 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
     at_s = skip_start_up(history, stream, sender, receiver, at_s)
     found = _explain_datagram(history, stream, sender, receiver, at_s)
     later = _explain_rest_of_loss(history, stream, found)
-    if later is None:
-        return found
-    rest = f"Later in the same loss, at {format_time(later.at_s)}: {later.summary}"
-    return replace(found, summary=f"{found.summary} {rest}")
+    if later is not None:
+        rest = f"Later in the same loss, at {format_time(later.at_s)}: {later.summary}"
+        found = replace(found, summary=f"{found.summary} {rest}")
+    return with_later_address(history, stream, found)
 
 
 def unexplained_passages(history: History, stream: PlanStream) -> Iterator[Passage]:

@@ -21,6 +21,7 @@ from multicast_harness._internal.plan.types.outages import (
     is_running,
 )
 from .model import (
+    ClusterAddress,
     ClusterFormed,
     ClusterLost,
     ClusterQuorum,
@@ -58,6 +59,7 @@ class ClusterLog:
             record for record in records if isinstance(record, ClusterReloadRejected)
         )
         self.failed_starts = tuple(record for record in records if isinstance(record, ClusterStartFailed))
+        self.addresses = tuple(record for record in records if isinstance(record, ClusterAddress))
         self._applied_s = _find_applied_reloads(records)
         for report in records:
             if isinstance(report, ClusterQuorum):
@@ -106,6 +108,12 @@ class ClusterLog:
         applied = {node: self.configurations(cluster, node, at_s) for node in cluster.hosts}
         running = {node: files[-1] for node, files in applied.items() if files}
         return cluster.with_configurations(running) if running else cluster
+
+    def unusable_addresses(self, cluster: int, node: str, at_s: float) -> list[ClusterAddress]:
+        """Return the record of each address that a node cannot use at ``at_s``."""
+        own = (state for state in self.addresses if (state.tool, state.host) == (cluster, node))
+        latest = {state.address: state for state in own if state.at_s <= at_s}
+        return [state for state in latest.values() if state.problem]
 
     def is_reset(self, node: str, at_s: float) -> bool:
         """Return whether a node is off at ``at_s`` because it was reset."""

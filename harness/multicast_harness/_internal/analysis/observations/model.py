@@ -387,6 +387,20 @@ class ClusterStartFailed(ToolRecord):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ClusterAddress(ToolRecord):
+    """A lab has found that a cluster node cannot use one of its addresses, or can use it again.
+
+    ``problem`` is "missing", "down", "tentative" or "in-use", or empty if the address is usable.
+    ``substitute`` is another address of the node whose subnet contains the missing address.
+    """
+
+    address: str
+    port: int
+    problem: str = ""
+    substitute: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class FencingReady(ToolRecord):
     """A record that the fencing software on a cluster node has taken effect."""
 

@@ -78,3 +78,14 @@ def _mode(mode: Mode) -> str:
     if not mode.snooping:
         return f"{snooping} is off"
     return f"{snooping} is on, {_UNREGISTERED.get(mode.unregistered, mode.unregistered)}"
+
+
+def describe_address_problem(problem: str, address: str, port: int) -> str:
+    """Describe the ``problem`` of a ``ClusterAddress`` record, as a clause without its subject."""
+    reasons = {
+        "missing": "none of its interfaces has that address",
+        "down": "its interface is down",
+        "tentative": "duplicate address detection has not succeeded",
+        "in-use": f"UDP port {port} was in use when corosync started",
+    }
+    return f"cannot use its address {address}, because {reasons.get(problem, problem)}"

@@ -24,6 +24,7 @@ from .causes import parse_cause
 from .host_checks import ConnectionsProbed, HostChecked, NeighbourFault
 from .model import (
     Arrived,
+    ClusterAddress,
     ClusterFormed,
     ClusterLink,
     ClusterLost,
@@ -91,6 +92,7 @@ KINDS: dict[str, type[Record]] = {
     "cluster-reload": ClusterReload,
     "cluster-reload-rejected": ClusterReloadRejected,
     "cluster-start-failed": ClusterStartFailed,
+    "cluster-address": ClusterAddress,
     "reassembly": ReassemblyState,
     "connections": ConnectionsProbed,
     "neighbour-fault": NeighbourFault,

@@ -12,6 +12,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.types.tools import PlanTool
@@ -19,6 +20,9 @@ from ..observations.history import History
 from ..observations.model import ClusterFormed, ClusterStartFailed, ToolCrashed, ToolEnded
 from ..observations.phrases import format_time
 from ..observations.program_log import format_status
+
+if TYPE_CHECKING:
+    from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 
 RING_MERGE = "ring-merge"
 """The ``subject`` parameter of the assumption that corosync does not abort in a merge."""
@@ -98,15 +102,33 @@ def _crashes(history: History) -> list[ToolCrashed]:
 
 
 def merge_assumptions(history: History, tool: PlanTool, until_s: float) -> Iterator[Assumption]:
-    """Yield an assumption if the parts of a built-in multicast cluster have merged, or have tried to."""
+    """Yield an assumption if the parts of a built-in multicast cluster have merged, or have tried to.
+
+    Also yield the assumptions about nodes that have lost their address.
+    """
     if tool.program != "corosync":
         return
     from multicast_harness._internal.plan.workloads.corosync import PlanCorosync  # noqa: PLC0415  most plans have no cluster
 
     assert isinstance(tool, PlanCorosync)
+    yield from _address_assumptions(history, tool, until_s)
     if tool.transport.needs_multicast and _has_merged(history, tool, until_s):
         file = str(history.plan.file)
         yield AssumptionCode.BUILT_IN_PROGRAM.assumption(file=file, reason=_MERGE_REASON, subject=RING_MERGE)
+
+
+def _address_assumptions(history: History, cluster: PlanCorosync, until_s: float) -> Iterator[Assumption]:
+    """Yield an assumption for each node that had another address of the subnet in place of its own."""
+    states = (state for state in history.clusters.addresses if state.tool == cluster.number)
+    for node in dict.fromkeys(state.host for state in states if state.substitute and state.at_s <= until_s):
+        if cluster.on(node).transport.value != "knet":
+            reason = (
+                f"{node} is assumed not to use another address of the subnet when it lacks its own, although "
+                'corosync does so with udp and udpu, and may then not rejoin; use "tool: system" to run it'
+            )
+            yield AssumptionCode.BUILT_IN_PROGRAM.assumption(
+                file=str(history.plan.file), reason=reason, subject="other-address", node=node
+            )
 
 
 def _has_merged(history: History, tool: PlanTool, until_s: float) -> bool:

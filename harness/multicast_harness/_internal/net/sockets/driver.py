@@ -11,6 +11,7 @@ import errno
 import socket
 import struct
 from collections.abc import Iterable
+from contextlib import suppress
 from functools import partial
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Protocol
@@ -53,7 +54,7 @@ _ANCILLARY_BYTES = 64
 
 It is the CMSG_SPACE of a hop limit (24) plus an in6_pktinfo (40) on 64-bit Linux. 32-bit Linux needs less.
 """
-_IP_TTL, _IP_PKTINFO, _IP_RECVTTL = 2, 8, 12  # linux/in.h
+_IP_TTL, _IP_PKTINFO, _IP_RECVTTL, _IP_FREEBIND = 2, 8, 12, 15  # linux/in.h
 _IPV6_RECVPKTINFO, _IPV6_PKTINFO, _IPV6_RECVHOPLIMIT, _IPV6_HOPLIMIT = 49, 50, 51, 52  # linux/in6.h
 _HOPS_LEFT = ((socket.IPPROTO_IP, _IP_TTL), (socket.IPPROTO_IPV6, _IPV6_HOPLIMIT))
 _SO_MEMINFO = 55
@@ -163,6 +164,8 @@ class ProbeSockets:
             else:
                 own.setsockopt(socket.IPPROTO_IPV6, _IPV6_RECVPKTINFO, 1)
             own.bind((_ANY[wanted.version], port))
+        elif wanted.is_optional:
+            _bind_optional(own, sockaddr(wanted.local, port, self._zone))
         else:
             own.bind(sockaddr(wanted.local, port, self._zone))
         if wanted.peer is not None:
@@ -228,6 +231,8 @@ class Driver:
         clock: Clock | None = None,
     ) -> None:
         self.ended: int | None = None
+        self.is_muted = False
+        """Whether the program's datagrams are discarded instead of being sent."""
         self.sockets = ProbeSockets(program.sockets, via)
         self._program = program
         self._connected = program.sockets.peer is not None
@@ -345,6 +350,8 @@ class Driver:
             self._alarm.set(max(self._clock.real(due_s), self._loop.now()))
 
     def _transmit(self, effect: Transmit, now: float) -> None:
+        if self.is_muted:
+            return
         try:
             if effect.socket:
                 self.sockets.others[effect.socket - 1].sendto(effect.payload, self._target(effect.to))
@@ -365,6 +372,18 @@ class Driver:
                 self._targets.clear()
             known = self._targets[id(to)] = (to, self.sockets.target(to))
         return known[1]
+
+
+def _bind_optional(sock: socket.socket, target: Target) -> None:
+    """Bind a socket to an address that need not exist yet. If the port is in use, make all sends fail."""
+    sock.setsockopt(socket.IPPROTO_IP, _IP_FREEBIND, 1)  # applies to IPv6 too
+    try:
+        sock.bind(target)
+    except OSError as error:
+        if error.errno != errno.EADDRINUSE:
+            raise
+        with suppress(OSError):  # Linux reports that the socket is not connected, but still shuts it down
+            sock.shutdown(socket.SHUT_WR)
 
 
 def _read_ancillary(ancillary: list[tuple[int, int, bytes]]) -> tuple[int | None, Address | None]:

@@ -1,11 +1,16 @@
-"""Look up the cluster to which a traced message belongs."""
+"""Look up the cluster to which a traced message belongs, and the state of its nodes."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.phrases import describe_address_problem, format_time
+from multicast_harness._internal.analysis.observations.schedule import first_due
+from multicast_harness._internal.plan.types.model import PlanStream
 from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
+from ..model import Explanation
 from ..subject import TracedDatagram
 
 if TYPE_CHECKING:
@@ -44,3 +49,32 @@ def is_in_ring(case: TracedDatagram, node: str) -> bool:
     """Return whether the datagram is a cluster's message, and corosync on a node has formed a ring."""
     cluster = cluster_of(case)
     return cluster is not None and bool(case.scene.history.clusters.members(cluster.number, node, case.at_s))
+
+
+def describe_unusable_address(case: TracedDatagram, interface: str) -> str:
+    """State why a cluster node cannot use the address of an interface. Return "" if it can."""
+    log, host = case.scene.history.clusters, case.scene.hosts[interface]
+    if case.program != "corosync" or not log.is_running(host.owner, case.at_s):
+        return ""
+    address = str(host.address_for(case.stream.group))
+    states = [state for state in log.addresses if state.address == address and state.at_s <= case.at_s]
+    if not states or not states[-1].problem:
+        return ""
+    return describe_address_problem(states[-1].problem, address, states[-1].port)
+
+
+def with_later_address(history: History, stream: PlanStream, found: Explanation) -> Explanation:
+    """Add the first address that either node loses before the end of the same loss, unless it is named."""
+    for state in history.clusters.addresses if found.delivered is False else ():
+        is_of_cluster = stream.number in (state.tool, unicast_stream_number(state.tool))
+        if not is_of_cluster or not state.problem or state.host not in (found.sender, found.receiver):
+            continue
+        arrivals = history.flow(stream.number, found.sender).heard.get(found.receiver, b"")
+        if state.at_s <= found.at_s or any(
+            arrivals[first_due(stream, found.at_s) : first_due(stream, state.at_s)]
+        ):
+            continue
+        problem = f"{state.host} {describe_address_problem(state.problem, state.address, state.port)}"
+        later = f"Later in the same loss, at {format_time(state.at_s)}: {problem}."
+        return found if problem in found.summary else replace(found, summary=f"{found.summary} {later}")
+    return found

@@ -14,7 +14,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import replace
 from functools import partial
 
-from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.analysis.observations.model import ClusterLost, HostDisturbance, Record
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.corosync_config import node_files
 from multicast_harness._internal.engine.common.corosync_log import reject_request
@@ -25,6 +25,7 @@ from multicast_harness._internal.net.protocols.host_config import MAX_SOURCES_PE
 from multicast_harness._internal.net.sockets.groups import InterfaceSelector, change_membership
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.neighbours import takes_unplanned_steps
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
 from multicast_harness._internal.plan.types.outages import find_cluster_outages, find_outages, is_running
@@ -36,7 +37,9 @@ from ..linux.interfaces import interface_of
 from ..linux.sockets import allow_sources, announce
 from ..network.devices import Devices
 from ..recording.clock import Clock
+from .builtin_node import BuiltinNode
 from .builtin_probe import BuiltinProbe
+from .cluster_addresses import AddressWatch
 from .installed_probe import EXIT_TIMEOUT_S, InstalledProbe
 from .installed_programs import scheduled_command_line
 
@@ -92,8 +95,12 @@ class Probes:
         self._clock = clock
         self._emit = emit
         self._devices = devices
+        self._watches: dict[tuple[int, str], AddressWatch] = {}
+        """The cluster nodes whose addresses can differ from the plan, keyed by cluster and host."""
         self._records = tuple(
-            ToolRecords(tool, plan.hosts, emit, slack_s=_SLACK_REAL_S * plan.speed, wanted=devices.want)
+            ToolRecords(
+                tool, plan.hosts, self._record, slack_s=_SLACK_REAL_S * plan.speed, wanted=devices.want
+            )
             for tool in plan.tools
         )
         self._parts: list[tuple[ScheduledProgram, Part]] = []
@@ -142,6 +149,7 @@ class Probes:
 
     def _part(self, tool: PlanTool, hosted: ScheduledProgram, records: ToolRecords) -> Part:
         account, devices = records.of(hosted.host), self._devices
+        watch = self._watch(tool, hosted)
         if tool.made is Made.NATIVE:
             address = address_of(self._plan.host(hosted.host), tool)
             local = hosted.program.sockets.local
@@ -150,13 +158,35 @@ class Probes:
             group = hosted.program.sockets.group
             if KINDS[type(tool)].is_service and group is not None and group.is_multicast:
                 self.early_joins.add(hosted.host, group, hosted.start_s)
-            return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
+            if watch is None:
+                return BuiltinProbe(hosted, address, account, self._loop, self._clock, devices)
+            node = BuiltinNode(hosted, address, account, self._loop, self._clock, devices)
+            node.watch = watch
+            return node
         with devices.enter_host(hosted.host):
             argv = scheduled_command_line(self._plan, tool, hosted)
         probe = InstalledProbe(hosted, argv, account, self._loop, self._clock, devices, self._emit)
         if isinstance(tool, PlanCorosync) or self._plan.host_at(hosted.host, hosted.start_s).image:
             probe.sandbox = partial(self._sandbox_of, hosted.host)
         return probe
+
+    def _watch(self, tool: PlanTool, hosted: ScheduledProgram) -> AddressWatch | None:
+        """Return the watch of a cluster node whose addresses a command or a program may change, or None."""
+        plan, host = self._plan, self._plan.host(hosted.host)
+        if not isinstance(tool, PlanCorosync) or hosted.role is not ProgramRole.CLIENT:
+            return None
+        if tool.made is Made.SYSTEM and (host.init or tool.configurations):
+            return None  # the node's own files determine its addresses
+        if host.owner not in plan.linux_hosts and not plan.programs and not takes_unplanned_steps(plan):
+            return None
+        watch = AddressWatch(plan, tool, host.name, self._loop, self._clock, self._devices, self._emit)
+        return self._watches.setdefault((tool.number, host.name), watch)
+
+    def _record(self, record: Record) -> None:
+        """Emit a tool's record. Like corosync, check the addresses of a node that has lost its ring."""
+        self._emit(record)
+        if isinstance(record, ClusterLost) and (watch := self._watches.get((record.tool, record.host))):
+            self._loop.call_at(self._loop.now(), watch.check_again)
 
     def start(self) -> None:
         """Schedule the start and stop of every program. Servers start first and stop last."""
@@ -208,6 +238,9 @@ class Probes:
 
     def follow(self, action: Action) -> None:
         """Apply a step to the installed programs of a host. Built-in programs follow their own schedule."""
+        for (_, node), watch in self._watches.items():
+            if action.kind is ActionKind.LINUX and self._plan.host(node).owner == action.target:
+                self._loop.call_at(self._loop.now(), watch.check_again)
         if action.kind is ActionKind.RELOAD_COROSYNC:
             self._loop.call_at(self._loop.now() + _RELOAD_DELAY_S, partial(self._reload, action.target))
         elif action.files and self._plan.may_reload:
@@ -260,6 +293,10 @@ class Probes:
         builtin = (entry for entry in self._parts if isinstance(entry[1], BuiltinProbe))
         nodes = {part: self._plan.host(hosted.host).owner for hosted, part in builtin}
         for part in parts:
+            if isinstance(part, InstalledProbe) and (
+                watch := self._watches.get((part.account.tool.number, part.account.host))
+            ):
+                watch.check(is_starting=True)
             self.when_booted(nodes.get(part, ""), part.open)
         for part in parts:
             self.when_booted(nodes.get(part, ""), part.start)

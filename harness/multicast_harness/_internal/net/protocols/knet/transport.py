@@ -66,6 +66,7 @@ class KnetTransport:
                 local=link.addresses[self._config.own - 1],
                 port=link.port,
                 fragments=False,
+                is_optional=True,
             )
             for link in self._config.links
         )

@@ -70,6 +70,11 @@ class SocketSpec:
     """Whether the kernel and routers may fragment datagrams. If not, the program must keep within the MTU."""
     watches_network: bool = False
     """Whether the program wants to receive ``NetworkChanged`` from a simulated network."""
+    is_optional: bool = False
+    """Whether the program starts even if the address is missing or the port is in use.
+
+    The socket works as soon as the address exists, but it never works if the port was in use.
+    """
     replaces_tcp: bool = False
     """Whether the socket stands in for a TCP socket, to which firewall rules for UDP do not apply."""
 

@@ -48,7 +48,7 @@ class QuorumLayer:
         if self._route is None:
             return sockets
         local = self._route.local
-        own = SocketSpec(version=local.version, local=local, replaces_tcp=True)
+        own = SocketSpec(version=local.version, local=local, replaces_tcp=True, is_optional=True)
         self.socket = len(sockets.others) + 1
         return replace(sockets, others=(*sockets.others, own), watches_network=True)
 

@@ -47,6 +47,7 @@ class QNetd:
             local=own.address,
             port=own.port,
             replaces_tcp=True,
+            is_optional=True,
             watches_network=True,
         )
 

@@ -68,6 +68,10 @@ class Application:
         offset_s = min(_SPREAD * self.period_s, _MAX_SPREAD_S) * (self._own - 1) / len(self._nodes)
         self.due_s = now + self.period_s + offset_s // _STEP_S * _STEP_S + (self._own - 1) * _ORDER_S
 
+    def count_unsent(self, duration_s: float) -> None:
+        """Skip the numbers of the messages that were due while the start was delayed by ``duration_s``."""
+        self._sent += round(duration_s / self.period_s)
+
     def send(self, node: TotemNode, now: float) -> tuple[RequestSentToAll, list[RingEffect]]:
         """Pass the next message to Totem. Return the event to record and the effects of the Totem node."""
         self.due_s += self.period_s

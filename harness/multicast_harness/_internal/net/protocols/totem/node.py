@@ -561,6 +561,10 @@ class TotemNode:
 
     # --- sending --------------------------------------------------------------------------------------------
 
+    def use_local_loop(self, *, is_used: bool) -> None:
+        """Handle the node's own token and joins internally, as udpu does while its interface is down."""
+        self._config = replace(self._config, transmits_own_token=not is_used, transmits_own_joins=not is_used)
+
     def _cancel_hold(self) -> None:
         if self._pace.is_held:
             self._to_all(HoldCancel(sender=self.node, ring=self.ring))

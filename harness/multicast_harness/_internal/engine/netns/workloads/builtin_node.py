@@ -1,0 +1,96 @@
+"""Start the built-in cluster node as corosync 3.1.7 starts when its address or port is unusable.
+
+The rules are those of ``timer_function_netif_check_timeout`` and of the calls to ``bind`` in exec/totemudp.c
+and exec/totemudpu.c. Kronosnet always starts, because its sockets are optional.
+"""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.observations.phrases import describe_address_problem
+from multicast_harness._internal.engine.common.corosync_log import StartFailed
+from multicast_harness._internal.engine.common.host_programs import KILLED
+from multicast_harness._internal.net.protocols.probes.program import ProgramExited
+from multicast_harness._internal.net.protocols.totem.node import State
+from multicast_harness._internal.net.protocols.totem.program import ClusterNode
+from .builtin_probe import BuiltinProbe
+from .cluster_addresses import DOWNCHECK_S, AddressWatch
+
+_BIND_RETRIES = 10
+_BIND_INTERVAL_S = 0.1
+"""The wait before the first retry of a failed bind. Each further wait is longer by the same amount."""
+_FAILED, _FATAL_ERROR = 1, 15
+
+
+class BuiltinNode(BuiltinProbe):
+    """A built-in cluster node on a host whose addresses can differ from the plan. Set ``watch`` first."""
+
+    watch: AddressWatch
+    _failed_binds = 0
+    _is_waiting = False
+
+    def open(self) -> None:
+        """Open the sockets, or else schedule another attempt, or else exit."""
+        sockets = self._hosted.program.sockets
+        if not sockets.is_optional:
+            self.watch.on_check = self._follow_address
+        problem = self.watch.check(is_starting=True)
+        message = f"the node {describe_address_problem(problem, str(self._address), sockets.port)}"
+        if not problem or sockets.is_optional:
+            super().open()
+        elif problem in {"in-use", "tentative"}:
+            self._failed_binds += 1
+            if self._failed_binds > _BIND_RETRIES:
+                self._exit(_FAILED, message)
+            else:
+                self._wait(self._failed_binds * _BIND_INTERVAL_S)
+        elif sockets.group is None:  # udpu
+            self._exit(_FATAL_ERROR, message)
+        else:
+            self._wait(DOWNCHECK_S)
+
+    def interrupt(self) -> None:
+        """Stop the node, even if it is still waiting for its address."""
+        if self._is_waiting:
+            self._exit(0)
+        super().interrupt()
+
+    def kill(self) -> None:
+        """End the node at once, even if it is still waiting for its address."""
+        if self._is_waiting:
+            self._exit(KILLED)
+        super().kill()
+
+    @property
+    def _node(self) -> ClusterNode:
+        assert isinstance(self._hosted.program, ClusterNode)
+        return self._hosted.program
+
+    def _follow_address(self, problem: str) -> None:
+        """Leave the network as corosync does if it loses its token while its interface is down."""
+        totem, is_down = self._node.totem, problem in {"missing", "down"}
+        if self._node.sockets.group is None:  # udpu
+            totem.use_local_loop(is_used=is_down)
+        elif self._driver is not None:
+            self._driver.is_muted = is_down and totem.state is not State.OPERATIONAL
+
+    def _wait(self, delay_s: float) -> None:
+        self._is_waiting = True
+        self._loop.call_at(self._clock.real(self._clock.now() + delay_s), self._retry)
+
+    def _retry(self) -> None:
+        if not self._is_waiting:
+            return
+        if any(pause.covers(self._clock.now()) for pause in self._hosted.pauses):
+            self._wait(DOWNCHECK_S)
+            return
+        self._is_waiting = False
+        self.open()
+        if self._driver is not None:
+            self._node.application.count_unsent(self._clock.now() - self._hosted.start_s)
+            self.start()
+
+    def _exit(self, status: int, message: str = "") -> None:
+        self._is_waiting, self._has_failed = False, True
+        if message:
+            self._account(StartFailed(message=message), self._clock.now())
+        self._account(ProgramExited(status=status), self._clock.now())

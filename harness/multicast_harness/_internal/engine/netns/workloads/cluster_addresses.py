@@ -1,0 +1,112 @@
+"""Record when a cluster node cannot use one of its addresses, for the built-in node and for corosync."""
+
+from __future__ import annotations
+
+import errno
+import socket
+from collections.abc import Callable, Iterator
+from ipaddress import ip_network
+
+from multicast_harness._internal.analysis.observations.model import ClusterAddress
+from multicast_harness._internal.engine.common.base import Emit
+from multicast_harness._internal.engine.common.host_programs import address_of
+from multicast_harness._internal.net.sockets.groups import sockaddr
+from multicast_harness._internal.net.sockets.interfaces import interfaces
+from multicast_harness._internal.net.sockets.local_addresses import own_addresses
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from ..network.devices import Devices
+from ..recording.clock import Clock
+
+DOWNCHECK_S = 1.0
+"""The interval at which corosync checks an interface that is down (``downcheck`` in corosync.conf(5))."""
+
+
+class AddressWatch:
+    """Checks the addresses of one node on request, and then periodically while one of them is unusable."""
+
+    def __init__(
+        self,
+        plan: Plan,
+        tool: PlanCorosync,
+        host: str,
+        loop: Loop,
+        clock: Clock,
+        devices: Devices,
+        emit: Emit,
+    ) -> None:
+        self._tool, self._host = tool, host
+        self._loop, self._clock, self._devices, self._emit = loop, clock, devices, emit
+        self._ports = dict(_find_ports(plan, tool, host))
+        self._states = dict.fromkeys(self._ports, ("", ""))
+        self._is_scheduled = False
+        self.on_check: Callable[[str], None] = lambda _: None
+        """A callback that receives the result of each check."""
+
+    def check(self, *, is_starting: bool = False) -> str:
+        """Record any change, and return the problem with the first link's address, or an empty string.
+
+        The ports are tested only before a start, because afterwards the node itself occupies them.
+        """
+        with self._devices.enter_host(self._host):
+            states = {address: self._inspect(address, is_starting=is_starting) for address in self._ports}
+        now_s = self._clock.now()
+        for address, (problem, substitute) in states.items():
+            if (problem, substitute) != self._states[address]:
+                self._emit(
+                    ClusterAddress(
+                        at_s=now_s,
+                        tool=self._tool.number,
+                        host=self._host,
+                        address=str(address),
+                        port=self._ports[address],
+                        problem=problem,
+                        substitute=substitute,
+                    )
+                )
+        self._states = states
+        problems = [problem for problem, _ in states.values()]
+        if any(problems) and not self._is_scheduled:
+            self._is_scheduled = True
+            self._loop.call_at(self._clock.real(now_s + DOWNCHECK_S), self._poll)
+        self.on_check(problems[0])
+        return problems[0]
+
+    def check_again(self) -> None:
+        """Record any change while the node is running."""
+        self.check()
+
+    def _poll(self) -> None:
+        self._is_scheduled = False
+        self.check()
+
+    def _inspect(self, address: Address, *, is_starting: bool) -> tuple[str, str]:
+        """Return the ``problem`` and the ``substitute`` of an address in the current namespace."""
+        if self._states[address][0] == "in-use" and not is_starting:
+            return self._states[address]
+        assigned = own_addresses()
+        indexes = {own.index for own in assigned if own.address == address}
+        if not indexes:
+            near = (own for own in assigned if address in ip_network((own.address, own.prefix_length), False))
+            return "missing", next((str(own.address) for own in near), "")
+        if not any(interface.up for interface in interfaces() if interface.index in indexes):
+            return "down", ""
+        with socket.socket(
+            socket.AF_INET if address.version == 4 else socket.AF_INET6, socket.SOCK_DGRAM
+        ) as sock:
+            try:
+                sock.bind(sockaddr(address, self._ports[address] if is_starting else 0, min(indexes)))
+            except OSError as error:
+                return {errno.EADDRINUSE: "in-use", errno.EADDRNOTAVAIL: "tentative"}.get(
+                    error.errno or 0, ""
+                ), ""
+        return "", ""
+
+
+def _find_ports(plan: Plan, tool: PlanCorosync, host: str) -> Iterator[tuple[Address, int]]:
+    """Yield the address and the port of each of a node's links."""
+    own = tool.on(host)
+    for link in own.knet.links:
+        yield address_of(plan.host(tool.endpoints(link)[tool.hosts.index(host)]), tool), own.port_of(link)
