@@ -339,7 +339,7 @@ class Domain:
             ]
         if not filtered:
             return False
-        from .filters.memberships import is_filtered  # noqa: PLC0415  most plans have no filters
+        from ..filters.memberships import is_filtered  # noqa: PLC0415  most plans have no filters
 
         return any(
             is_filtered(network, host, group, queriers) for network, host in filtered for group in self.groups
