@@ -163,3 +163,7 @@ def test_workaround_with_other_traffic_is_unevaluated_and_both_remedies_work(tmp
     assert review(tmp_path, fixed, {"starved": STARVED}, **in_base) == PROVED
     baseline = {**fixed, "fixes": None, "role": "control"}
     assert review(tmp_path, baseline, {"starved": STARVED}, **SMALL_MTU) == PROVED
+
+
+def test_fix_in_a_file_without_a_fault_is_unproved(tmp_path):
+    assert review(tmp_path, fix(), {"broken": {**FAULT, "role": None}}, duration="300s") == UNPROVED

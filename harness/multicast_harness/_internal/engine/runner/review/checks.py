@@ -16,7 +16,7 @@ from ..outcome import Outcome
 from ..predict import Prediction, predict_or_interrupt
 from . import coverage
 from .conclusion import conclude
-from .controls import predict_controls
+from .controls import find_missing_fault, predict_controls
 from .expiry import find_late_expiry, may_expire_later
 from .model import Review
 
@@ -83,4 +83,4 @@ def _claims_working_cluster(variant: LoadedVariant, plan: Plan) -> bool:
 
 def _planned_doubts(variant: LoadedVariant, plan: Plan) -> tuple[Assumption, ...]:
     uncovered = (*coverage.find_unchecked_steps(variant, plan), *coverage.find_idle_windows(variant, plan))
-    return (*plan.doubtful_warnings, *uncovered)
+    return (*plan.doubtful_warnings, *uncovered, *find_missing_fault(variant))
