@@ -1,5 +1,6 @@
 """A generated scenario is written only if its variants pass and its control proves its fix."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -42,9 +43,10 @@ def test_check_names_the_variant_that_would_fail_under_pytest(text, variant):
 def test_lab_runs_each_variant_once_and_the_fault_serves_as_the_control(monkeypatch):
     runs = []
 
-    def execute(plan, _backend):
+    def execute(plan, backend):
         runs.append(plan.variant)
-        return scenario_check.predict_or_interrupt(plan)
+        run = scenario_check.predict_or_interrupt(plan)
+        return replace(run, outcome=replace(run.outcome, backend=backend, virtual=False))
 
     monkeypatch.setattr(scenario_check, "_execute", execute)
     # Without a result from the model, the control needs a lab.

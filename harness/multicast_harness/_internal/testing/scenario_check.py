@@ -67,7 +67,7 @@ class ScenarioCheck:
         if outcome.interrupted:
             raise KeyboardInterrupt
         if self.backend != MODEL:
-            outcome = with_lab_controls(variant, outcome, lambda control: self.run(control).outcome)
+            outcome = with_lab_controls(variant, outcome, self._run_control)
         if outcome.status is not Status.PASSED:
             results = (
                 item.machine or item.got for item in outcome.verdicts if item.status is not Status.PASSED
@@ -79,6 +79,11 @@ class ScenarioCheck:
             reasons = " ".join(control.reason for control in controls)
             raise FailedCheckError(variant.name, f"is not proved by its control: {reasons}")
         return apply_review(outcome)
+
+    def _run_control(self, plan: Plan) -> Outcome:
+        # A control can also combine a fix with a fault. That run differs from the fix, whose name it has.
+        is_fault = plan.role == VariantRole.FAULT
+        return (self.run(plan) if is_fault else _execute(plan, self.backend)).outcome
 
     def run(self, plan: Plan) -> Prediction:
         """Evaluate a variant or a control, and run it first if needed. Raises the errors of the run."""
