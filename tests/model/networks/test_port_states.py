@@ -153,6 +153,22 @@ def test_edge_ports_of_linux_bridge_in_a_tree_are_an_assumption(variant, setting
     assert any(("subject", "edge-ports") in found.parameters for found in assumptions) is is_assumed
 
 
+@pytest.mark.parametrize(
+    ("base", "stp", "is_assumed"),
+    [
+        ("linux-bridge", "{}", True),
+        ("ovs", "{}", True),
+        ("linux-bridge", "{portfast: off}", False),
+        ("class-d", "{}", False),
+    ],
+)
+def test_edge_ports_of_custom_software_bridge_are_an_assumption(variant, tmp_path, base, stp, is_assumed):
+    (tmp_path / "mine.yaml").write_text(f"name: mine\ninherits: {base}\n")
+    network = f"switches: {{sw1: {{profile: ./mine.yaml, stp: {stp}}}}}, nodes: {{n: {{count: 2, on: sw1}}}}"
+    assumptions = build(variant(network, FLAP)).assumptions
+    assert any(("subject", "edge-ports") in found.parameters for found in assumptions) is is_assumed
+
+
 @pytest.mark.parametrize(("starts_s", "until_s"), [(3, 28), (20, 45)])
 def test_port_of_late_host_blocks(variant, starts_s, until_s):
     network = f"switches: {{sw1: {SLOW}}}, nodes: {{n1: {{on: sw1, starts: {starts_s}s}}, n2: {{on: sw1}}}}"

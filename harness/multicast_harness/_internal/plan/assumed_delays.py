@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator
 
 from ..assumptions import Assumption, AssumptionCode
 from ..scenario.loader import LoadedVariant
+from ..scenario.sections.switch_tree import TreeMode
 from ..site.port_trees import MIGRATE_TIME_S
 from ..site.tree_settings import ASSUMED
 from .resolve.device_names import chassis_of
@@ -40,10 +41,33 @@ def assumed_delays(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
 
 
 def _assumed_edge_ports(variant: LoadedVariant, plan: Plan) -> Iterator[Assumption]:
-    """Yield an assumption if a host's link comes up on a software bridge whose protocol is unspecified."""
+    """Yield an assumption if a host's link comes up on a software bridge that is planned with edge ports."""
     network = variant.scenario.network
-    if not network.spanning_tree or plan.native_trees:
+    if plan.native_trees:
         return
+    remedies = {}
+    for name, switch in network.switches.items():
+        custom = variant.profiles.get(switch.profile)
+        if switch.stp is None:
+            is_software = switch.is_software_bridge if custom is None else custom.is_software_bridge
+            if network.spanning_tree and is_software:
+                remedies[name] = 'specify "stp: {mode: stp, portfast: off}" or "stp: {mode: rstp}"'
+        elif custom and custom.is_software_bridge and switch.stp.mode is TreeMode.STP and switch.is_edge_port():
+            remedies[name] = 'specify "portfast: off"'
+    started = _switches_with_started_hosts(plan) if remedies else set()
+    for name, remedy in remedies.items():
+        switch = network.switches[name]
+        names = {f"{name}{number}" for number in range(1, switch.count + 1)} if switch.count else {name}
+        if started & names:
+            reason = (
+                f"the host ports of {name} are assumed to be edge ports, but {switch.profile} has those only "
+                f"with RSTP; {remedy}"
+            )
+            yield _assume(variant, (name,), reason).with_parameters(subject="edge-ports", switch=name)
+
+
+def _switches_with_started_hosts(plan: Plan) -> set[str]:
+    """Return the switches on which the link of a host comes up during a plan."""
     started: set[str] = set()
     for action in plan.actions:
         if action.kind is ActionKind.RESTART_NODE:
@@ -51,14 +75,7 @@ def _assumed_edge_ports(variant: LoadedVariant, plan: Plan) -> Iterator[Assumpti
         for host in plan.hosts if action.kind is ActionKind.LINK_UP else ():
             if End(device=host.switch, port=host.port) in action.ends:
                 started.add(chassis_of(host.switch))
-    for name, switch in network.switches.items():
-        names = {f"{name}{number}" for number in range(1, switch.count + 1)} if switch.count else {name}
-        if switch.stp is None and switch.is_software_bridge and started & names:
-            reason = (
-                f"the host ports of {name} are assumed to be edge ports, but {switch.profile} has those only "
-                'with RSTP; specify "stp: {mode: stp}" or "stp: {mode: rstp}"'
-            )
-            yield _assume(variant, (name,), reason).with_parameters(subject="edge-ports", switch=name)
+    return started
 
 
 def _assumed_roots(plan: Plan) -> Iterator[Assumption]:

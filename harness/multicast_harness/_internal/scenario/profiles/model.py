@@ -189,6 +189,11 @@ class Profile:
     defaults.
     """
 
+    @property
+    def is_software_bridge(self) -> bool:
+        """Whether the platform is a Linux bridge or Open vSwitch, even if a lab emulates it."""
+        return self.vendor in {"Linux", "Open vSwitch"}
+
     def doubts(self) -> tuple[str, ...]:
         """Return the file keys of all settings that have not been verified for this platform."""
         return (*self.unverified(), *self.inherited())

@@ -9,7 +9,6 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, mo
 from ..fields import VLANS, Address, Count, DeviceName, Duration, Group, Length, Names, OnOff, VlanKey
 from ..group_ranges import Groups
 from ..profiles.loader import MAX_GROUPS, load
-from ..profiles.model import DataPlane
 from ..storm_control import StormControl
 from ..strict import Strict
 from ..values import parse_words
@@ -419,12 +418,11 @@ class Switch(SwitchSettings):
 
     @property
     def is_software_bridge(self) -> bool:
-        """Whether the profile is that of a Linux bridge or Open vSwitch, even if a lab emulates it."""
+        """Whether the profile is a built-in profile of a Linux bridge or Open vSwitch."""
         try:
-            profile = load(self.profile)
+            return load(self.profile).is_software_bridge
         except ValueError:  # a custom profile, or an unknown name that the planner reports
             return False
-        return profile.data_plane is not DataPlane.EMULATED or profile.vendor == "Linux"
 
     @property
     def lacks_edge_ports(self) -> bool:
