@@ -52,7 +52,9 @@ def _assumed_edge_ports(variant: LoadedVariant, plan: Plan) -> Iterator[Assumpti
             is_software = switch.is_software_bridge if custom is None else custom.is_software_bridge
             if network.spanning_tree and is_software:
                 remedies[name] = 'specify "stp: {mode: stp, portfast: off}" or "stp: {mode: rstp}"'
-        elif custom and custom.is_software_bridge and switch.stp.mode is TreeMode.STP and switch.is_edge_port():
+        elif (
+            custom and custom.is_software_bridge and switch.stp.mode is TreeMode.STP and switch.is_edge_port()
+        ):
             remedies[name] = 'specify "portfast: off"'
     started = _switches_with_started_hosts(plan) if remedies else set()
     for name, remedy in remedies.items():
