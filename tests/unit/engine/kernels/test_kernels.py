@@ -88,9 +88,20 @@ def test_version_prefix_selects_newest_matching_kernel():
 def test_all_missing_build_dependencies_are_reported_together(tmp_path, monkeypatch):
     monkeypatch.setattr(building, "SOURCES", tmp_path)
     monkeypatch.setenv("PATH", str(tmp_path))
+    (tmp_path / "apt").touch(mode=0o755)
     with pytest.raises(HostError) as caught:
         building.build(None, 1, lambda _: None)
     assert caught.value.cure == "apt install gcc make flex bison bc xz-utils libc6-dev linux-source"
+
+
+def test_remedy_names_the_source_option_on_a_host_without_apt(tmp_path, monkeypatch):
+    monkeypatch.setattr(building, "SOURCES", tmp_path)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(HostError) as caught:
+        building.build(None, 1, lambda _: None)
+    words = caught.value.cure.split()
+    assert "--source" in words
+    assert "apt" not in words
 
 
 @pytest.mark.parametrize(

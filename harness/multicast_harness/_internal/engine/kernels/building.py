@@ -110,7 +110,13 @@ def build(source: Path | None, jobs: int, tell: ProgressCallback) -> Kernel:
     if lacking := missing(source):
         descriptions = ", ".join(requirement.what for requirement in lacking)
         packages = " ".join(requirement.package for requirement in lacking)
-        raise HostError(f"cannot build a kernel without {descriptions}", f"apt install {packages}")
+        remedy = f"apt install {packages}"
+        if shutil.which("apt") is None:
+            remedy = (
+                "install the missing programs with your package manager, and pass a source archive from "
+                f"kernel.org to {cache.BUILD} --source"
+            )
+        raise HostError(f"cannot build a kernel without {descriptions}", remedy)
     wanted = source or newest_source()
     assert wanted is not None
     kept = cache.folder()

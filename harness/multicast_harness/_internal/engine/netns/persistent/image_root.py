@@ -51,7 +51,7 @@ def enter_image(
         cloned_mounts(kernel_folders.node_devices(is_booted=system is not None)) as devices,
         cloned_mounts(shared if system is None else system.shared) as shared_trees,
     ):
-        kernel.replace_root(_mount_overlay(root))
+        _replace_root(_mount_overlay(root))
         for name, mode in _STANDARD_FOLDERS.items():
             if not os.path.lexists(name):
                 Path(name).mkdir()
@@ -115,6 +115,15 @@ def _write(file: NodeFile) -> None:
 
 def _has_entries(path: Path) -> bool:
     return path.is_dir() and any(path.iterdir())
+
+
+def _replace_root(mount_point: str) -> None:
+    try:
+        kernel.replace_root(mount_point)
+    except PermissionError as error:
+        # The overlay is mounted, so the process has the capability, and a seccomp filter is the likely cause.
+        remedy = "in Docker, add --security-opt seccomp=unconfined"
+        raise OSError(error.errno, f"this host forbids pivot_root, which an image needs; {remedy}") from error
 
 
 def _mount_overlay(root: Path) -> str:
