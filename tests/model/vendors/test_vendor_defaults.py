@@ -4,7 +4,7 @@ from pathlib import Path
 
 import multicast_harness
 import pytest
-from multicast_harness._internal.analysis.verdicts import vendor_defaults
+from multicast_harness._internal.analysis.verdicts.defaults import vendor_defaults
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.engine.runner.predict import predict
