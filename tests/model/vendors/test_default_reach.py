@@ -119,6 +119,22 @@ def test_large_plan_ends_the_search_at_the_same_point_with_a_warm_cache(run, tmp
     assert results[0].assumptions == outcome.assumptions
 
 
+def _quoted_values(prediction):
+    return {item.text for item in prediction.outcome.assumptions}
+
+
+def test_cache_separates_plans_that_differ_only_in_a_quoted_default(run, tmp_path, monkeypatch):
+    monkeypatch.setattr(cache, "CACHE_AFTER_S", 0)
+    plan = run().outcome.plan
+    items = (
+        replace(item, assumption=replace(item.assumption, text="other"))
+        for item in plan.conditional_assumptions
+    )
+    other = replace(plan, conditional_assumptions=tuple(items))
+    Batch(cache=cache.Cache(tmp_path / "cache")).answer(_quoted_values, plan)
+    assert Batch(cache=cache.Cache(tmp_path / "cache")).answer(_quoted_values, other) == {"other"}
+
+
 def test_failure_that_a_control_causes_is_not_attributed_to_defaults(run):
     passed = run().outcome
     verdicts = (replace(passed.verdicts[0], status=Status.FAILED),)

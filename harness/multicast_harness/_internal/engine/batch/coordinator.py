@@ -14,7 +14,7 @@ from ..runner.backends import MODEL, create
 from ..runner.limit_locations import check_supported
 from . import processes
 from .cache import Cache
-from .questions import BatchResult, Extractor, Wanted, answer, request_digest
+from .questions import BatchResult, Extractor, Wanted, answer, plan_key, request_digest
 
 if TYPE_CHECKING:
     from .dask_cluster import Cluster
@@ -96,4 +96,4 @@ class Batch:
             return error
         if self.cache is None or self.cache.is_empty:
             return plan
-        return self.cache.find(request_digest(digest(plan), ask)) or plan
+        return self.cache.find(request_digest(plan_key(plan, digest(plan)), ask)) or plan

@@ -46,7 +46,13 @@ def answer(plan: Plan, ask: Extractor[Wanted]) -> BatchResult[Wanted] | HarnessE
     started = found.records[0]
     assert isinstance(started, Started)
     work = found.events + _EVENTS_PER_DEVICE * (len(plan.hosts) + len(plan.switches))
-    return BatchResult(question=request_digest(started.plan_digest, ask), wanted=ask(found), work=work)
+    question = request_digest(plan_key(plan, started.plan_digest), ask)
+    return BatchResult(question=question, wanted=ask(found), work=work)
+
+
+def plan_key(plan: Plan, plan_digest: str) -> str:
+    """Extend a plan's digest with the quoted profile values, which it omits but a cached result contains."""
+    return "\n".join((plan_digest, *(item.assumption.text for item in plan.conditional_assumptions)))
 
 
 def request_digest(plan_digest: str, ask: Extractor[Wanted]) -> str:
