@@ -54,7 +54,9 @@ def test_producers_of_a_code_whose_entry_omits_the_reason_pass_the_same_paramete
             match node:
                 case ast.Call(func=ast.Attribute(value=ast.Attribute(attr=name), attr="assumption")):
                     names = frozenset(item.arg for item in node.keywords) - {"file", "line", "reason"}
-                    keywords[AssumptionCode[name]].add(names)
+                    values = {item.arg: item.value for item in node.keywords}
+                    has_own_subject = isinstance(values.get("subject"), ast.Constant)
+                    keywords[AssumptionCode[name]].add(frozenset({"subject"}) if has_own_subject else names)
     checked = {code: found for code, found in keywords.items() if _ignores_wording(code)}
     assert AssumptionCode.BUILT_IN_PROGRAM in checked
     assert {code: found for code, found in checked.items() if len(found) > 1} == {}
