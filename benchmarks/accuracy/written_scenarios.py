@@ -23,6 +23,7 @@ The exit code is 1 if a written scenario fails, or if its control does not prove
 from __future__ import annotations
 
 import argparse
+import re
 import sys
 import tempfile
 from collections import Counter
@@ -52,6 +53,7 @@ from support.sites.symptom_sites import write_case
 
 COMMANDS = ("diagnose", "incident", "audit", "fix")
 PROVED, PASSED, FAILED = "proved", "passed without a fix", "FAILED"
+_FROM_LAB = re.compile("in a replica|was injected|in a lab")
 _EXAMPLES = (("querier/old", "querier/omping.txt"), ("support-case",), ("incident",))
 
 
@@ -148,7 +150,7 @@ def grade(text: str, folder: Path) -> tuple[str, list[str]]:
     file = folder / "written.scenario.yaml"
     file.write_text(text, encoding="utf-8")
     sections = yaml.safe_load(text)
-    needs_lab = "linux_states" in sections or "in a lab" in sections.get("source", "")
+    needs_lab = "linux_states" in sections or bool(_FROM_LAB.search(str(sections.get("source"))))
     result, remarks = PASSED, [line for line in text.splitlines() if line.startswith("# Note")]
     for variant in load(file).variants:
         if needs_lab:
