@@ -72,6 +72,8 @@ class AssumptionCode(StrEnum):
     SCENARIO_WARNING = "scenario-warning", AssumptionKind.WARNING
     UNEVALUATED_CONTROL = "unevaluated-control", AssumptionKind.WARNING
     UNPROVED_FIX = "unproved-fix", AssumptionKind.WARNING
+    REMAINING_SYMPTOM = "remaining-symptom", AssumptionKind.WARNING
+    SPLIT_BRAIN = "split-brain", AssumptionKind.WARNING
     EARLY_CHECK = "early-check", AssumptionKind.WARNING
     UNEXPECTED_STALL = "unexpected-stall", AssumptionKind.WARNING
     UNTESTED_RECOVERY = "untested-recovery", AssumptionKind.WARNING

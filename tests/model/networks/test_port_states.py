@@ -164,7 +164,8 @@ def test_edge_ports_of_linux_bridge_in_a_tree_are_an_assumption(variant, setting
 )
 def test_edge_ports_of_custom_software_bridge_are_an_assumption(variant, tmp_path, base, stp, is_assumed):
     (tmp_path / "mine.profile.yaml").write_text(f"name: mine\ninherits: {base}\n")
-    network = f"switches: {{sw1: {{profile: ./mine.profile.yaml, stp: {stp}}}}}, nodes: {{n: {{count: 2, on: sw1}}}}"
+    switch = f"{{profile: ./mine.profile.yaml, stp: {stp}}}"
+    network = f"switches: {{sw1: {switch}}}, nodes: {{n: {{count: 2, on: sw1}}}}"
     assumptions = build(variant(network, FLAP)).assumptions
     assert any(("subject", "edge-ports") in found.parameters for found in assumptions) is is_assumed
 

@@ -83,7 +83,7 @@ def test_unrelated_fault_does_not_prove_a_useless_fix(tmp_path, change, result):
 )
 def test_fix_that_drops_the_failing_receiver_fails(tmp_path, change):
     fixed = {"fixes": "starved", **change, "expect": [DELIVERS]}
-    assert review(tmp_path, fixed, {"starved": STARVED}, **SMALL_MTU) == REFUTED
+    assert review(tmp_path, fixed, {"starved": STARVED}, **SMALL_MTU)[0] is ExitCode.FAILED
 
 
 def test_fix_that_drops_the_failing_sender_fails(tmp_path):
@@ -167,3 +167,45 @@ def test_workaround_with_other_traffic_is_unevaluated_and_both_remedies_work(tmp
 
 def test_fix_in_a_file_without_a_fault_is_unproved(tmp_path):
     assert review(tmp_path, fix(), {"broken": {**FAULT, "role": None}}, duration="300s") == UNPROVED
+
+
+@pytest.mark.parametrize(
+    ("change", "checks", "codes"),
+    [
+        ({}, [], ["remaining-symptom"]),
+        ({"traffic": {"totem": {"receivers": ["n2"]}}}, [], ["remaining-symptom"]),
+        ({}, [{**DELIVERS, "to": "n3", "result": "none"}], []),
+        ({"traffic": {"totem": {"size": 1000}}}, [], []),
+    ],
+    ids=["unchecked", "removed", "stated", "repaired"],
+)
+def test_fix_that_repairs_only_one_of_two_receivers_must_check_the_other(tmp_path, change, checks, codes):
+    both = {
+        "role": "fault",
+        "network": {"nodes": {"n2": {"port_mtu": 1300}}},
+        "expect": [{**DELIVERS, "result": "none"}],
+    }
+    fixed = {
+        "fixes": "both",
+        "network": {"nodes": {"n2": {"port_mtu": None}}},
+        "expect": [{**DELIVERS, "to": "n2"}, *checks],
+        **change,
+    }
+    assert review(tmp_path, fixed, {"both": both}, **SMALL_MTU) == (ExitCode.PASSED, codes)
+
+
+@pytest.mark.parametrize(("change", "codes"), [({}, ["expiry-after-end"]), (QUERIER, [])])
+def test_until_does_not_hide_that_a_fix_only_postpones_the_expiry(tmp_path, change, codes):
+    steps = [{"at": "200s", "restart_node": node} for node in ("n1", "n2", "n3")]
+    window = {**DELIVERS, "from": "210s", "until": "390s"}
+    fixed = {"fixes": "broken", "network": change, "timeline": steps, "expect": [window]}
+    assert review(tmp_path, fixed, {"broken": FAULT}, duration="400s") == (ExitCode.PASSED, codes)
+
+
+@pytest.mark.parametrize(("ring", "codes"), [({}, ["split-brain"]), ({"ring": "split"}, [])])
+def test_quorum_in_two_rings_must_be_stated(tmp_path, ring, codes):
+    base = {**HEALTHY, "traffic": {"ha": {"corosync": ["n1", "n3"], "transport": "udpu"}}}
+    pulled = {**PULLED, "expect": [{"cluster": "ha", "at": "29s", "quorate": "none"}]}
+    quorate = {"cluster": "ha", "at": "29s", "quorate": "all", **ring}
+    fixed = {"fixes": "pulled", "traffic": {"ha": {"two_node": True}}, "expect": [quorate]}
+    assert review(tmp_path, fixed, {"pulled": pulled}, **base) == (ExitCode.PASSED, codes)

@@ -64,7 +64,7 @@ def _limit_datagrams(
 ) -> LimitedExpectation:
     """Return one expectation for each period in which the fix checks some of the control's receivers."""
     subject = expectation.subject
-    own, wanted = _receiver_periods(subject, control), _receiver_periods(checked, fix)
+    own, wanted = receiver_periods(subject, control), receiver_periods(checked, fix)
     senders = _common(subject.senders, checked.senders)
     hosts_by_period: dict[_Period, list[str]] = {}
     for host in _common(tuple(own), tuple(wanted)):
@@ -91,7 +91,7 @@ def _limit_datagrams(
     return LimitedExpectation(tuple(parts), omitted)
 
 
-def _receiver_periods(subject: Subject, plan: Plan) -> dict[str, _Period]:
+def receiver_periods(subject: Subject, plan: Plan) -> dict[str, _Period]:
     """Return the hosts that a subject can select, each with the period in which it is checked."""
     match subject.audience:
         case Audience.NAMED:

@@ -150,9 +150,11 @@ class Availability:
                     found += clipped([(report.at_s, end_s)], on_s, off_s)
         return merged(found)
 
-    def has_split_brain(self) -> bool:
-        """Return whether two disjoint rings both have quorum just before the run ends."""
-        log, cluster, at_s = self.history.clusters, self.cluster, self.end_s - SETTLING_S
+    def has_split_brain(self, at_s: float | None = None) -> bool:
+        """Return whether two disjoint rings both have quorum at a time, by default just before the end."""
+        log, cluster = self.history.clusters, self.cluster
+        if at_s is None:
+            at_s = self.end_s - SETTLING_S
         quorate = (node for node in cluster.hosts if log.is_quorate(cluster, node, at_s))
         rings = {frozenset(log.members(cluster.number, node, at_s)) for node in quorate}
         return any(ring.isdisjoint(other) for ring in rings for other in rings if ring and other)

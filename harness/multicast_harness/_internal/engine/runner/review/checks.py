@@ -18,7 +18,8 @@ from . import coverage
 from .conclusion import conclude
 from .controls import find_missing_fault, predict_controls
 from .expiry import find_late_expiry, may_expire_later
-from .model import Review
+from .model import ControlState, Review
+from .symptoms import find_remaining_symptoms
 
 _MAX_PREVIEW_HOSTS = 100
 """The size of the largest network that is simulated for the sake of its warnings alone."""
@@ -32,11 +33,18 @@ def with_review(outcome: Outcome, records: Sequence[Record], variant: LoadedVari
     if variant is None or outcome.status is not Status.PASSED:
         return outcome
     try:
-        review = review_run(variant, History(records, outcome.plan))
+        history = History(records, outcome.plan)
+        review = review_run(variant, history)
         controls = tuple(predict_controls(variant, outcome))
     except KeyboardInterrupt:
         return outcome.as_interrupted()
-    return replace(outcome, review=replace(review, controls=controls))
+    doubts = list(review.doubts)
+    # Without "fixes", the fault of a fix is the one that has proved it.
+    proving = {control.fault for control in controls if control.state is ControlState.VIOLATED}
+    for fault in variant.faults:
+        if fault.name in {variant.fixes, *proving}:
+            doubts += find_remaining_symptoms(fault, history)
+    return replace(outcome, review=replace(review, controls=controls, doubts=tuple(doubts)))
 
 
 def reviewed_outcome(prediction: Prediction, variant: LoadedVariant | None) -> Outcome:
@@ -55,6 +63,7 @@ def review_run(variant: LoadedVariant, history: History) -> Review:
         from . import clusters  # noqa: PLC0415  most plans have no cluster
 
         doubts += (*clusters.find_early_checks(history), *clusters.find_unexpected_stalls(variant, history))
+        doubts += clusters.find_split_brains(history)
         warnings += clusters.find_unchecked_states(variant, history)
     return Review(doubts=tuple(doubts), warnings=tuple(warnings))
 

@@ -195,6 +195,26 @@ def _precedes_checks(history: History, cluster: PlanCorosync, pause: Pause) -> b
     )
 
 
+def find_split_brains(history: History) -> Iterator[Assumption]:
+    """Yield an assumption for each cluster whose expected quorum comes from separate rings."""
+    for cluster in _clusters(history.plan):
+        checks = _checks(history.plan, cluster)
+        if any(check.whole is False or check.members for check in checks):
+            continue
+        observed = Availability(history, cluster)
+        split = next(
+            (item for item in checks if item.quorate and observed.has_split_brain(item.last_s)), None
+        )
+        if split is not None:
+            reason = (
+                f"separate rings of {cluster.name} have quorum at {format_time(split.at_s)}, which is a "
+                'split brain; add "ring: whole" to forbid this, or "ring: split" to expect it'
+            )
+            yield AssumptionCode.SPLIT_BRAIN.assumption(
+                file=str(split.where.file), line=split.where.line, reason=reason, traffic=cluster.name
+            )
+
+
 def find_unchecked_states(variant: LoadedVariant, history: History) -> Iterator[Problem]:
     """Yield a warning for each state that differed after ``since``, which applies only to the counters.
 

@@ -36,7 +36,7 @@ from multicast_harness._internal.plan.types.model import (
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import VariantRole
 from ..predict import Prediction, predict_or_interrupt
-from .coverage import evaluated_until_s
+from .coverage import evaluated_until_s, horizon_s
 
 _MARGIN_S = 60.0
 """The time for which the run continues after the timers. It allows for delayed reports and a visible loss."""
@@ -78,9 +78,10 @@ def find_late_expiry(variant: LoadedVariant, history: History) -> Iterator[Assum
         entry = "membership" if expiry.table == "member" else "router port"
         event = f"a {entry} on {switch} expires at {format_time(expiry.at_s)}"
     if switch:
+        alternative = "" if _may_postpone_expiry(variant, plan) else ', or limit the expectation with "until"'
         reason = (
             f"this expectation passes only because the run ends at {format_time(plan.duration_s)}, before "
-            f'{event}; set "duration: {until_s:.0f}s", or limit the expectation with "until"'
+            f'{event}; set "duration: {until_s:.0f}s"{alternative}'
         )
         yield AssumptionCode.EXPIRY_AFTER_END.assumption(
             file=str(expectation.where.file), line=expectation.where.line, reason=reason, switch=switch
@@ -89,24 +90,39 @@ def find_late_expiry(variant: LoadedVariant, history: History) -> Iterator[Assum
 
 def _timers_end_s(plan: Plan) -> float:
     """Return the time by which the last change has outlasted every timer, or 0 without snooping."""
-    configurations = [config for _, config in snooping_configurations(plan) if config.snooping]
-    if not configurations:
-        return 0.0
-    longest_s = max(max(item.membership_interval_s, item.router_port_interval_s) for item in configurations)
+    longest_s = _longest_timer_s(plan)
     changes_s = [*(action.at_s for action in plan.actions), *(tool.start_s for tool in plan.tools)]
-    return max(changes_s, default=0.0) + longest_s
+    return max(changes_s, default=0.0) + longest_s if longest_s else 0.0
+
+
+def _longest_timer_s(plan: Plan) -> float:
+    longest_s = 0.0
+    for _, config in snooping_configurations(plan):
+        if config.snooping:
+            longest_s = max(longest_s, config.membership_interval_s, config.router_port_interval_s)
+    return longest_s
+
+
+def _may_postpone_expiry(variant: LoadedVariant, plan: Plan) -> bool:
+    """Return whether a fix is checked beyond the timers, which one of its steps may only have restarted."""
+    return variant.role is VariantRole.FIX and 0 < _longest_timer_s(plan) < horizon_s(plan)
 
 
 def _open_ended(variant: LoadedVariant, plan: Plan) -> list[int]:
-    """Return the indexes of the expectations that demand multicast for as long as the run lasts."""
+    """Return the indexes of the expectations that demand multicast for as long as the run lasts.
+
+    A fix that may postpone an expiry cannot limit its claim, so ``until`` does not exempt it.
+    """
+    is_unlimited = _may_postpone_expiry(variant, plan)
+    end_s = horizon_s(plan) if is_unlimited else plan.duration_s
     indexes = []
     for index, written in enumerate(variant.scenario.expect):
         expectation = plan.expectations[index]
-        is_open = getattr(written, "until", None) is None
+        is_open = is_unlimited or getattr(written, "until", None) is None
         if (
             is_open
             and _demands_multicast(plan, expectation)
-            and evaluated_until_s(plan, expectation) >= plan.duration_s
+            and evaluated_until_s(plan, expectation) >= end_s
         ):
             indexes.append(index)
     return indexes
@@ -140,24 +156,26 @@ def _predict_longer(
     except ScenarioError:
         return None
     streams = tuple(replace(item, period_s=max(item.period_s, _MIN_PERIOD_S)) for item in longer.streams)
-    expectations = tuple(_after(longer.expectations[index], plan.duration_s) for index in indexes)
+    expectations = tuple(_between(longer.expectations[index], plan.duration_s, until_s) for index in indexes)
     prediction = predict_or_interrupt(
         replace(longer, seed=plan.seed, streams=streams, expectations=expectations)
     )
     return prediction if prediction.outcome.error is None else None
 
 
-def _after(expectation: Expectation, from_s: float) -> Expectation:
-    """Restrict an expectation to the continued part of the run, in which the streams can be slower."""
+def _between(expectation: Expectation, from_s: float, until_s: float) -> Expectation:
+    """Move an expectation to the continued part of the run, in which the streams can be slower."""
     if isinstance(expectation, ExpectCluster):  # a ring without multicast can stall and remain whole
         pause_s = (0.0, _MARGIN_S / 2)
-        return replace(expectation, since_s=from_s, new_rings=None, fenced=None, longest_pause_s=pause_s)
+        return replace(
+            expectation, since_s=from_s, at_s=until_s, new_rings=None, fenced=None, longest_pause_s=pause_s
+        )
     if isinstance(expectation, ExpectSilence):
         expectation = replace(expectation, at_least_s=0.0, at_most_s=expectation.at_most_s + _MIN_PERIOD_S)
     if isinstance(expectation, ExpectDelivery | ExpectMatrix):
         expectation = replace(expectation, duplicates=None)
     if isinstance(expectation, ExpectDelivery | ExpectMatrix | ExpectHeal | ExpectSilence):
-        return replace(expectation, subject=replace(expectation.subject, from_s=from_s))
+        return replace(expectation, subject=replace(expectation.subject, from_s=from_s, until_s=until_s))
     return expectation
 
 
