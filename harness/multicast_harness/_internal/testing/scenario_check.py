@@ -18,7 +18,6 @@ from ..engine.runner.request import RunRequest
 from ..engine.runner.review.checks import with_review
 from ..engine.runner.review.conclusion import apply_review
 from ..engine.runner.review.controls import with_lab_controls
-from ..engine.runner.review.model import ControlState
 from ..errors import ExitCode, HarnessError
 from ..files import write_atomically
 from ..plan.build import build
@@ -73,10 +72,8 @@ class ScenarioCheck:
                 item.machine or item.got for item in outcome.verdicts if item.status is not Status.PASSED
             )
             raise FailedCheckError(variant.name, f"does not pass: {next(results, 'it has no expectations')}")
-        controls = outcome.review.controls
-        is_proved = any(control.state is ControlState.VIOLATED for control in controls)
-        if variant.role is VariantRole.FIX and not is_proved:
-            reasons = " ".join(control.reason for control in controls)
+        if variant.role is VariantRole.FIX and not outcome.review.proves_fix:
+            reasons = " ".join(control.reason for control in outcome.review.controls)
             raise FailedCheckError(variant.name, f"is not proved by its control: {reasons}")
         return apply_review(outcome)
 

@@ -1,4 +1,4 @@
 """Check that a passing run of a user's scenario has proved its claim.
 
-The scenarios that audits, diagnoses and rehearsals generate have their own controls, and are not reviewed.
+The trial runs of audits, diagnoses and rehearsals are not reviewed, but the scenarios that they write are.
 """
