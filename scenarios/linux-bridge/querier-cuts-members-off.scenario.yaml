@@ -16,11 +16,7 @@ network:
   switches: {sw1: {profile: class-c, snooping: off}}
   bridges: {vmbr: {count: 4}}
   links: star
-  nodes:
-    n1: {on: vmbr1}
-    n2: {on: vmbr2, host: {extra_delay: 3s}}
-    n3: {on: vmbr3, host: {extra_delay: 3s}}
-    n4: {on: vmbr4}
+  nodes: {n: {count: 4, on: [vmbr1, vmbr2, vmbr3, vmbr4]}, n2: {host: {extra_delay: 3s}}, n3: {host: {extra_delay: 3s}}}
 traffic:
   totem: {group: 239.192.3.20, senders: n1, receivers: [n2, n3, n4], rate: 2/s}
 expect:

@@ -210,8 +210,9 @@ about: <<manual>>
 VALIDATED = """
     arp_ip_target
     address address6 asmping auto_tie_breaker boot by cluster count crash date default_route delay destination
-    discovery except exits fast_leave_ports fenced found group groups heal heals kill_program link link_down
-    link_up load longest_pause mac matrix mcfirst mesh mld_querier mld_router_ports no_unregistered_ports
+    discovery except exits fast_leave_ports fenced fixes found group groups heal heals kill_program link
+    link_down link_up load longest_pause mac matrix mcfirst mesh mld_querier mld_router_ports
+    no_unregistered_ports
     omping on_port others partition pause pause_program port power_off power_on primary program querier
     queries quorate receivers refused_groups repair reports reports_to restart_corosync restart_switch resume
     resume_program ring root router router_ports server shutdown silence sources ssmping start_mld_querier

@@ -58,7 +58,7 @@ def scenario(pytester: pytest.Pytester, fakes: str) -> Scenario:
         file.parent.mkdir(parents=True, exist_ok=True)
         roles = {"lost": "fault"}
         parts = [
-            VARIANT.format(name=variant_name, role=roles.get(variant_name, "fix"))
+            VARIANT.format(name=variant_name, role=roles.get(variant_name, "control"))
             for variant_name in variants
         ]
         file.write_text(HEAD.format(speed=speed, duration=duration) + "".join(parts), encoding="utf-8")

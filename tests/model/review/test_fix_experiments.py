@@ -1,7 +1,7 @@
 """A fix is proved only by two runs that differ in nothing but its change."""
 
 import pytest
-from multicast_harness import predict
+from multicast_harness import find_fix, predict
 from multicast_harness._internal.errors import ExitCode
 
 from support.scenarios.missing_querier import DELIVERS, FAULT, STREAM, fix, network, write_scenario
@@ -209,3 +209,10 @@ def test_quorum_in_two_rings_must_be_stated(tmp_path, ring, codes):
     quorate = {"cluster": "ha", "at": "29s", "quorate": "all", **ring}
     fixed = {"fixes": "pulled", "traffic": {"ha": {"two_node": True}}, "expect": [quorate]}
     assert review(tmp_path, fixed, {"pulled": pulled}, **base) == (ExitCode.PASSED, codes)
+
+
+def test_fix_that_a_search_has_found_needs_no_further_control(tmp_path):
+    path = write_scenario(tmp_path, duration="300s", variants={"broken": FAULT, "fixed": fix()})
+    result = find_fix(f"{path}::broken", expect="fixed")
+    assert result.found.fixes
+    assert [item.code for item in result.assumptions if item.kind == "warning"] == []

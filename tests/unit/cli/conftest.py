@@ -26,7 +26,7 @@ traffic:
 variants:
 """
 VARIANT = """  {name}:
-    role: fix
+    role: control
     expect:
       - deliver: ring
         until: 10s

@@ -108,7 +108,8 @@ def find_fix(
     assumptions, after = _assumptions(executor, fixed, best.plan, alternatives, " with the fix")
     assumptions = (*unchanged.assumptions, *assumptions)
     assumptions += tuple(unproven_effects(variant, plan, best.plan))
-    assumptions += preview(fixed, best.plan).doubts  # the change may only postpone the fault
+    # The search has run the control, but the change may only postpone the fault.
+    assumptions += preview(replace(fixed, faults=(variant,)), best.plan).doubts
     assumptions = tuple(dict.fromkeys(assumptions))
     if best.unchecked:
         reason = f"the effect of the fix on the other VLANs could not be evaluated: {best.unchecked}"
