@@ -213,6 +213,6 @@ def test_quorum_in_two_rings_must_be_stated(tmp_path, ring, codes):
 
 def test_fix_that_a_search_has_found_needs_no_further_control(tmp_path):
     path = write_scenario(tmp_path, duration="300s", variants={"broken": FAULT, "fixed": fix()})
-    result = find_fix(f"{path}::broken", expect="fixed")
+    result = find_fix(f"{path}::broken", expect=f"{path}::fixed")
     assert result.found.fixes
     assert [item.code for item in result.assumptions if item.kind == "warning"] == []
