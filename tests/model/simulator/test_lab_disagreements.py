@@ -500,6 +500,22 @@ def test_votes_are_an_assumption_while_a_ring_waits_for_the_quorum_device(expect
     assert races(verdict_of(one_switch(), traffic, f"cluster: ring, {expectation}", timeline)) == subjects
 
 
+@pytest.mark.parametrize(
+    ("expectation", "subjects"),
+    [
+        ("at: 30s, device_vote: all", ["device-heartbeat"]),
+        ("from: 15s, until: 30s, device_vote: all", ["device-heartbeat"]),
+        ("from: 47s, until: 49s, device_vote: missing", []),
+        ("at: 19s, device_vote: all", []),
+        ("at: 30s, ring: whole", []),
+    ],
+)
+def test_vote_is_an_assumption_while_qdevice_may_still_await_a_heartbeat(expectation, subjects):
+    traffic = "ring: {corosync: [n1, n2], transport: udpu, token: 2s, messages: 1/s, quorum_device: {on: n3}}"
+    timeline = "{at: 19.5s, silence: {between: [n3, sw]}}"
+    assert races(verdict_of(one_switch(), traffic, f"cluster: ring, {expectation}", timeline)) == subjects
+
+
 LOSSY = one_switch(third="impair: {loss: 1%}")
 LOSSY_IGMP = one_switch(f"profile: class-c, {QUERIER}", "impair: {loss: 10%, only: igmp}")
 FLAP = "{at: 12s, link_down: n3}, {at: 13s, link_up: n3}"

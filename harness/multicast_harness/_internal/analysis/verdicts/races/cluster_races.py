@@ -66,6 +66,7 @@ _REASONS = {
     "partition gets the vote",
     "device-timeout": "a new ring waits for the quorum device, and the phase of its heartbeats decides when "
     "the wait ends",
+    "device-heartbeat": "the phase of the quorum device's heartbeats decides when a node loses its vote",
     "lossy-link": "random loss decides when corosync loses its token or a link",
     "event-time": "the result changes if corosync reacts slightly sooner or later, or needs further attempts "
     "to merge its rings",
@@ -114,6 +115,8 @@ class ClusterRaces:
             subject = "device-order"
         elif self._depends_on_device_timeout(verdict):
             subject = "device-timeout"
+        elif self._depends_on_device_heartbeat(verdict):
+            subject = "device-heartbeat"
         elif self._depends_on_event_times(verdict):
             subject = "event-time"
         else:
@@ -184,6 +187,26 @@ class ClusterRaces:
             if is_measured and self._is_near_pause_bound(expectation, verdict, shift_s):
                 return True
         return False
+
+    def _depends_on_device_heartbeat(self, verdict: Verdict) -> bool:
+        """Return whether a check begins or ends within one heartbeat of a vote loss in an unchanged ring."""
+        device, expectation = device_config(self._cluster), verdict.expectation
+        if device is None or not isinstance(expectation, ExpectCluster) or not _depends_on_votes(expectation):
+            return False
+        times_s = (expectation.since_s, expectation.at_s) if expectation.throughout else (expectation.at_s,)
+        for from_s, until_s in self._heartbeat_periods(device.heartbeat_s):
+            if any(from_s < at_s < until_s for at_s in times_s):
+                return True
+        return False
+
+    def _heartbeat_periods(self, heartbeat_s: float) -> Iterator[Period]:
+        """Yield the periods in which qdevice can notice that qnetd has stopped replying."""
+        log, number = self._history.clusters, self._cluster.number
+        for node in self._cluster.hosts:
+            for before, after in pairwise(log.quorum_reports(number, node) or ()):
+                if after.votes < before.votes and not log.changes(number, node, before.at_s, after.at_s):
+                    steps_s = (step.at_s for step in self._history.plan.actions if step.at_s <= after.at_s)
+                    yield max(after.at_s - heartbeat_s, min(steps_s, default=0.0)), after.at_s + heartbeat_s
 
     def _device_waits(self) -> Iterator[Period]:
         """Yield the periods between a change of membership and a late count of the new votes."""
