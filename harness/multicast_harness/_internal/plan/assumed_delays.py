@@ -74,9 +74,10 @@ def _switches_with_started_hosts(plan: Plan) -> set[str]:
     for action in plan.actions:
         if action.kind is ActionKind.RESTART_NODE:
             started.update(chassis_of(host.switch) for host in plan.interfaces_of(action.target))
-        for host in plan.hosts if action.kind is ActionKind.LINK_UP else ():
-            if End(device=host.switch, port=host.port) in action.ends:
-                started.add(chassis_of(host.switch))
+        elif action.kind is ActionKind.LINK_UP:
+            for host in plan.hosts:
+                if End(device=host.switch, port=host.port) in action.ends:
+                    started.add(chassis_of(host.switch))
     return started
 
 

@@ -51,8 +51,10 @@ def _find_delays(
 ) -> Iterator[tuple[float, str]]:
     """Yield the longest delay and the description of each delaying link between consecutive nodes."""
     nodes = [node for node in cluster.hosts if scene.history.clusters.is_running(node, at_s)]
+    if len(nodes) <= 1:
+        return
     stream = replace(cluster.answers()[0], cast=cast)
-    for sender, receiver in zip(nodes, nodes[1:] + nodes[:1], strict=True) if len(nodes) > 1 else ():
+    for sender, receiver in zip(nodes, nodes[1:] + nodes[:1], strict=True):
         case = TracedDatagram(scene=scene, stream=stream, sender=sender, receiver=receiver, at_s=at_s)
         for within, _ in networks(between_cluster_interfaces(case)):
             for link in within.path_between():

@@ -65,7 +65,9 @@ def describe_unusable_address(case: TracedDatagram, interface: str) -> str:
 
 def with_later_address(history: History, stream: PlanStream, found: Explanation) -> Explanation:
     """Add the first address that either node loses before the end of the same loss, unless it is named."""
-    for state in history.clusters.addresses if found.delivered is False else ():
+    if found.delivered is not False:
+        return found
+    for state in history.clusters.addresses:
         is_of_cluster = stream.number in (state.tool, unicast_stream_number(state.tool))
         if not is_of_cluster or not state.problem or state.host not in (found.sender, found.receiver):
             continue
