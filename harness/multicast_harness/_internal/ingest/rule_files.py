@@ -10,10 +10,12 @@ from ..net.protocols.firewall.conditions import Field, NameCondition, simple_con
 from ..net.protocols.firewall.rules import FirewallRule
 from ..site.firewall import IP_TOOLS, ListedRule, Listing
 from ..site.rule_files import RuleFile
+from ..site.scripts.shell_lines import is_shell_script
 from .file_parser import InputFile
 from .outputs.base.text import parse_prompt
 
 _INDEX_SELECTORS = {"iif": Field.IN_INTERFACE, "oif": Field.OUT_INTERFACE}
+_EXPANSION = re.compile(r"[$`]")
 _RESTORE_ERRORS = {
     "a line that contains only blanks": r"^[ \t]+$",
     "an indented header or comment": r"^[ \t]+[*:#]",
@@ -28,17 +30,20 @@ def rule_files(file: InputFile) -> list[RuleFile]:
     """Return the rule sets in a file.
 
     A file that a tool can load is returned whole, so that no reading of our parsers can hide an error.
-    A terminal session or the output of ``iptables -S`` is not such a file, and is taken from the parsers.
+    A terminal session, a shell script or the output of ``iptables -S`` is not such a file, and is taken from
+    the parsers. A rule set is omitted if the shell replaces a part of it.
     """
     listings = [rules for rules in file.evidence.rules if rules.tool in IP_TOOLS]
-    if loading_tool(file):
+    if _is_script(file):
+        listings = [rules for rules in listings if not _EXPANSION.search("".join(rules.lines))]
+    elif loading_tool(file):
         numbers = tuple(range(1, len(file.lines) + 1))
         return [RuleFile(tool=listings[0].tool, lines=file.lines, numbers=numbers)]
     return [RuleFile(tool=rules.tool, lines=rules.lines, numbers=rules.numbers) for rules in listings]
 
 
 def loading_tool(file: InputFile) -> str:
-    """Return the tool that can load a whole file, or an empty string if there is none."""
+    """Return the tool that can load a whole file or its here-document. Return "" if there is none."""
     tools = [rules.tool for rules in file.evidence.rules if rules.tool in IP_TOOLS]
     return tools[0] if len(set(tools)) == 1 and _is_loadable(file, tools[0]) else ""
 
@@ -47,7 +52,7 @@ def layout_errors(file: InputFile) -> dict[str, int]:
     """Return the errors in the bytes of a loadable file that its parsed lines hide, each with its line."""
     tool = loading_tool(file)
     is_output = file.member.command and not file.member.path
-    if not tool or is_output:
+    if not tool or is_output or _is_script(file):
         return {}
     errors = {}
     with file.member.open() as stream:
@@ -82,6 +87,10 @@ def _indexed_names(rule: FirewallRule) -> Iterator[str]:
     for condition in simple_conditions(rule.conditions):
         if isinstance(condition, NameCondition) and condition.field in fields:
             yield from condition.names
+
+
+def _is_script(file: InputFile) -> bool:
+    return bool(file.lines) and is_shell_script(file.lines[0])
 
 
 def _is_loadable(file: InputFile, tool: str) -> bool:

@@ -6,6 +6,10 @@ from itertools import product
 
 import pytest
 from multicast_harness._internal.changes.change_check import load_check
+from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.content import from_bytes
+from multicast_harness._internal.ingest.file_parser import FileParser
+from multicast_harness._internal.ingest.rule_files import rule_files
 from multicast_harness._internal.net.protocols.firewall import packet_sets
 from multicast_harness._internal.net.protocols.firewall.difference import compare_tables
 from multicast_harness._internal.net.protocols.firewall.packet import ConntrackState, Direction, Packet
@@ -177,6 +181,22 @@ def test_new_layout_that_iptables_restore_rejects_is_unverified(check, edit):
     old = "*filter\n:INPUT DROP [0:0]\n-A INPUT -p tcp -j ACCEPT\nCOMMIT\n"
 
     assert check(old, old.replace(*edit)).status == "unverified"
+
+
+@pytest.mark.parametrize(
+    ("call", "rules", "is_loaded"),
+    [
+        ("nft -f -", NFT, True),
+        ("iptables-restore", IPTABLES, True),
+        ("nft -f -", NFT.replace("9100", "$PORT"), False),
+        ("iptables-restore", IPTABLES.replace("53", "$PORT"), False),
+    ],
+)
+def test_only_the_literal_rules_of_a_shell_script_are_loaded(call, rules, is_loaded):
+    script = f"#!/bin/sh\nPORT=25\n{call} <<EOF\n{rules}EOF\n"
+    file = FileParser().file(Member(name="n1/etc/rc.local", opener=from_bytes(script.encode())))
+
+    assert [loaded.lines[0] for loaded in rule_files(file)] == (rules.split("\n")[:1] if is_loaded else [])
 
 
 @pytest.mark.parametrize(

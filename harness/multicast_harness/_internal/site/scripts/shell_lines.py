@@ -12,6 +12,7 @@ CONDITIONAL = re.compile(
     r"(?:^|[;&|(] ?)(?:\[|test|if|while|false)\s|\|\|(?! ?(?:\S*/)?(?:true|:|exit 0)(?!\w))"
 )
 SHELLS = frozenset({"sh", "bash", "dash"})
+_INTERPRETER = re.compile(r"#![ \t]*(?:\S*/env[ \t]+(?:-S[ \t]+)?)?(\S+)")
 _COMMAND = re.compile(r"""(?:"[^"]*"|'[^']*'|\\;|[^;&|])+""")
 _QUOTING = re.compile(r"""["']|\\;""")
 _CODE = re.compile(r"""(?:"[^"]*"|'[^']*'|(?<=\S)#|[^#])*""")
@@ -36,6 +37,12 @@ FALLIBLE_PROGRAMS = ("ethtool", "resolvconf", "resolvectl")
 _AFTER_FALLIBLE = re.compile(rf"\b(?:{'|'.join(FALLIBLE_PROGRAMS)}) [^;]*&&")
 _FINAL_SUCCESS = re.compile(r"(?:(?:\|\||;)\s*(?:(?:\S*/)?true|:|exit 0)|&)[\s;)]*$")
 _INTERFACE_VARIABLE = re.compile(r"('[^']*')|\$IFACE\b|\$\{IFACE\}")
+
+
+def is_shell_script(text: str) -> bool:
+    """Return whether the first line of a file names a Bourne shell as its interpreter."""
+    interpreter = _INTERPRETER.match(text)
+    return interpreter is not None and interpreter[1].rpartition("/")[2] in SHELLS
 
 
 def is_plain(code: str) -> bool:
