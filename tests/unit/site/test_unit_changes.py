@@ -56,6 +56,8 @@ def test_parser_joins_commands_and_omits_their_last_run():
         ("TimeoutStartUSec", "1min 30s", "1min 500ms", False),
         ("TimeoutStartUSec", "infinity", "5min", False),
         ("TimeoutStartUSec", "1min", "soon", False),
+        ("WatchdogUSec", "infinity", "0", True),
+        ("WatchdogUSec", "0", "30s", False),
         ("OOMScoreAdjust", "0", "-900", True),
         ("OOMScoreAdjust", "0", "900", False),
         ("BindsTo", "a.service b.service", "b.service a.service", True),

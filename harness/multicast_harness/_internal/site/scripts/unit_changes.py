@@ -82,6 +82,8 @@ def untested_properties(
         before, after = old.get(key, ""), new.get(key, "")
         if sorted(before.split()) == sorted(after.split()):  # systemd prints its sets in any order.
             continue
+        if key == "WatchdogUSec" and after == "0":
+            continue  # Without a watchdog, the value is "infinity" until the unit has started.
         if _STATE.fullmatch(key) or _EXERCISED.fullmatch(key) or _HARMLESS.fullmatch(key):
             continue
         if key in _DEPENDENCIES:
