@@ -95,6 +95,10 @@ _BOOT_CONTROL = Topic(
     sources=("rollouts/boot_check/control",),
     tests=("tests/unit/rollouts/boot_check", "tests/model/changes/test_boot_*.py"),
 )
+_COMMAND_TRACE = Topic(
+    sources=("rollouts/boot_check/command_trace", "site/scripts/file_commands", "site/scripts/shell_syntax"),
+    tests=("tests/unit/rollouts/boot_check", "tests/unit/site/test_file_commands.py"),
+)
 _NEEDS = Topic(
     sources=("changes/needs",),
     tests=("tests/unit/changes/needs", "tests/unit/changes/change_check"),
@@ -102,6 +106,7 @@ _NEEDS = Topic(
 AREAS = {
     "verdicts": Area(topics=(_VERDICTS,), selection=("-m", "not (slow or lab)")),
     "simulator": Area(topics=(_REVIEW, _SNOOPING), selection=("--part=quick",)),
+    "scripts": Area(topics=(_COMMAND_TRACE,), selection=("-m", "not lab")),
     "sites": Area(topics=(_BOOT_CONTROL, _NEEDS), selection=("-m", "not lab")),
 }
 

@@ -100,6 +100,7 @@ class AssumptionCode(StrEnum):
     CLUSTER_MISMATCH = "cluster-mismatch", AssumptionKind.NOT_MODELLED
     IMAGE = "image", AssumptionKind.NOT_MODELLED
     BOOT_SETTING = "boot-setting", AssumptionKind.NOT_MODELLED
+    SKIPPED_COMMAND = "skipped-command", AssumptionKind.NOT_MODELLED
     SIGNAL_INCOMPLETE = "signal-incomplete", AssumptionKind.NOT_MODELLED
     BOOT_ERROR = "boot-error", AssumptionKind.NOT_MODELLED
     FENCING_TIMEOUT = "fencing-timeout", AssumptionKind.NOT_MODELLED

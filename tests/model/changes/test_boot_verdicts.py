@@ -23,6 +23,7 @@ from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.rollouts.boot_check import gaps, image_choice, scripts, workflow
 from multicast_harness._internal.rollouts.boot_check.measurement import BootMeasurement
 from multicast_harness._internal.rollouts.boot_check.scenario import BootScenario
+from multicast_harness._internal.rollouts.boot_check.skipped_commands import SAME_CONDITIONS
 from multicast_harness._internal.rollouts.rehearsal.coverage import obstacles
 from multicast_harness._internal.rollouts.rehearsal.page import format_page
 
@@ -81,6 +82,7 @@ class FakeLab:
     without_ssh: tuple = ()
     unread: tuple = ()
     units: tuple = ("", "")
+    skipping_hosts: tuple = ()
     scenario: BootScenario | None = None
 
 
@@ -107,10 +109,12 @@ def lab(monkeypatch, tmp_path):
                 "ssh": ssh if works else replace(ssh, health=Health.BROKEN, reason="no")
             }
 
-        def listing(self, _host, stage):
+        def listing(self, host, stage):
             read = (RULES, "etc/network/interfaces", "etc/corosync/corosync.conf", *FIXED, *OTHER_READ_FILES)
             read = set(read).difference(fake.unread)
             lines = {scripts.HAS_RULES, scripts.DENIES, ROUTE, *(f"{scripts.READ}/{name}" for name in read)}
+            if host not in fake.skipping_hosts:
+                lines.update(scripts.RAN + mark for mark in self.scenario.traces[host].marks)
             if stage is BootStage.OLD:
                 return lines.union(fake.lost)
             return lines.difference(fake.lost).union(fake.gained)
@@ -235,6 +239,40 @@ def test_state_that_a_script_leaves_is_evaluated(tmp_path, lab, listed, status):
     vars(lab).update(listed)
     report = check_change(*write(tmp_path), **BOOT)
     assert report.status == status, report.verdict
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("measured", "accepted", "status"),
+    [
+        ({"skipping_hosts": ("n1", "n2")}, [], "unverified"),
+        ({"skipping_hosts": ("n1", "n2")}, ["skipped-command"], "passed"),
+        ({"skipping_hosts": ("n1",)}, [], "passed"),
+        ({"skipping_hosts": ("n1", "n2"), "broken": tuple(BootStage)}, [], "failed"),
+    ],
+)
+@pytest.mark.parametrize("function", [check_change, rehearse])
+def test_changed_command_must_run_on_one_host(tmp_path, lab, function, measured, accepted, status):
+    vars(lab).update(measured)
+    report = function(*write(tmp_path), accept=accepted, **BOOT)
+    assert report.exit_code is ExitCode[status.upper()], report.verdict
+
+
+def test_skipped_commands_are_cited_by_their_first_line(tmp_path, lab):
+    lab.skipping_hosts = "n1", "n2"
+    old, new = write(tmp_path)
+    doubts = check_change(old, new, **BOOT).unverified
+    assert [(doubt.file, doubt.line, doubt.code) for doubt in doubts] == [
+        (f"{new}/{host}/etc/rc.local", 3, AssumptionCode.SKIPPED_COMMAND) for host in ("n1", "n2")
+    ]
+
+
+@pytest.mark.usefixtures("lab")
+def test_pass_of_a_script_assumes_the_same_conditions_and_saves_it_without_marks(tmp_path):
+    report = check_change(*write(tmp_path), write_scenario=tmp_path / "fix.scenario.yaml", **BOOT)
+    assert SAME_CONDITIONS in report.limits
+    saved = [file.read_text() for file in tmp_path.glob("fix.files/hosts/*/**/rc.local")]
+    assert saved == [FIX, FIX]
 
 
 def bridges(cluster=26000, guests=26000):

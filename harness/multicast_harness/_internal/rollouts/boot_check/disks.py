@@ -77,6 +77,10 @@ class DiskFile:
         """The decoded content."""
         return self.content.decode(errors="replace")
 
+    def link_target(self, path: str) -> str:
+        """Return the absolute target of the link at ``path``."""
+        return posixpath.normpath(posixpath.join(posixpath.dirname(path), self.text))
+
     def as_output(self) -> FolderFile:
         """Return the form in which the file is written next to a scenario."""
         return FolderFile(self.content, 0o755 if self.is_executable else 0o644, self.is_link)
@@ -104,7 +108,7 @@ class HostDisks:
         for path, file in self.changed.items():
             if not file.name:
                 continue
-            if file.is_link or not _is_applied_at_once(path):
+            if file.is_link or not is_applied_at_once(path):
                 return True
             if _hook_lines(path, self.old.get(path)) != _hook_lines(path, self.new.get(path)):
                 return True
@@ -125,7 +129,8 @@ class HostDisks:
                 yield software, file
 
 
-def _is_applied_at_once(path: str) -> bool:
+def is_applied_at_once(path: str) -> bool:
+    """Return whether a file has a known format, whose settings take effect as soon as they are loaded."""
     return file_kind(path) is not None or is_sysctl_file(path) or _PLAIN_SETTINGS.fullmatch(path) is not None
 
 

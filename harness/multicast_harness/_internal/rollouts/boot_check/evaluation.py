@@ -30,6 +30,7 @@ from .failures import changed_files, new_errors
 from .gaps import Gap, modelled_files, start_mismatch
 from .measurement import BootMeasurement
 from .side_effects import changes_paths, state_findings
+from .skipped_commands import SAME_CONDITIONS, skipped_command_doubts
 
 _FRR_CONFIG = "/etc/frr/frr.conf"
 
@@ -257,6 +258,7 @@ class BootEvaluation:
                 doubts.append(BootDoubt(**asdict(gap.doubt), may_repair=True))
             else:
                 doubts.append(gap.doubt)
+        doubts += skipped_command_doubts(self.measurement, self._doubted)
         if self.mismatched and control.needs_working_control(self._run):
             reason = f"the lab cannot test the change, because OLD breaks {', '.join(self.mismatched)} there"
             doubts.append(start_mismatch(reason))
@@ -264,7 +266,9 @@ class BootEvaluation:
         return doubts
 
     def assumptions(self) -> Iterator[Assumption]:
-        """Yield the gaps that cannot reverse the verdict."""
+        """Yield the gaps that cannot reverse the verdict, and the limits of the trace of the commands."""
+        if self._doubted:
+            yield SAME_CONDITIONS
         for gap in self._gaps:
             if control.is_assumption(self._facts(gap), self._run):
                 doubt = gap.doubt

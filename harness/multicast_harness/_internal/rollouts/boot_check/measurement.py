@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import posixpath
 import re
+from dataclasses import replace
 from fnmatch import fnmatchcase
 from functools import cached_property
 from itertools import permutations
@@ -32,6 +32,7 @@ from multicast_harness._internal.site.scripts.unit_changes import (
 )
 from ..procedures.ordering.assessments import assessment_of
 from . import scripts
+from .command_trace import without_marks
 from .disks import SHARED_COROSYNC, DiskFile
 from .scenario import BootScenario
 from .system_additions import compiled_firewall_paths
@@ -95,11 +96,12 @@ class BootMeasurement:
         """Return the errors of the boot with which the stage ``OLD`` or ``REBOOTED`` begins."""
         period = self.scenario.periods[stage]
         is_first = stage is BootStage.OLD
-        errors = [error for error in self.history.boot_errors if error.at_s <= period.check_s]
-        # A new link is measured as a need.
-        return [
-            error for error in errors if (error.boot == 1) is is_first and error.kind != BootErrorKind.LINK
-        ]
+        errors = []
+        for error in self.history.boot_errors:
+            is_in_stage = error.at_s <= period.check_s and (error.boot == 1) is is_first
+            if is_in_stage and error.kind != BootErrorKind.LINK:  # A new link is measured as a need.
+                errors.append(replace(error, messages=tuple(map(without_marks, error.messages))))
+        return errors
 
     def is_new(self, error: BootError) -> bool:
         """Return whether the old files have booted without an error."""
@@ -179,9 +181,7 @@ class BootMeasurement:
             unit = configured_unit(path) if path in self.scenario.disks[host].changed else ""
             if unit and not any(fnmatchcase(name, unit) for name in started):
                 continue  # systemd also reads the files of a unit that another unit only refers to.
-            target = path
-            if file.is_link:  # A link has no usable access time.
-                target = posixpath.normpath(posixpath.join(posixpath.dirname(path), file.text))
+            target = file.link_target(path) if file.is_link else path  # A link has no usable access time.
             if scripts.READ + target in listing or (unit and file.is_link):
                 used.add(path)
         return used

@@ -36,6 +36,7 @@ from ..rehearsal.scenario import CLUSTER, RehearsalScenario
 from ..rehearsal.schedule import Slot, new_ring_s
 from ..rehearsal.token_limits import message_bytes, pacing_commands
 from . import scripts
+from .command_trace import HostTrace
 from .disks import DiskFile, HostDisks
 from .pinned_cards import renamed_cards
 
@@ -68,6 +69,7 @@ class BootScenario:
     ) -> None:
         self.old, self.new = states
         self.disks, self.image = disks, image
+        self.traces = {name: HostTrace(host) for name, host in disks.items()}
         self._new_names = {name: renamed_cards(name, host, states) for name, host in disks.items()}
         self._renamed = set(_renamed_cards(self._new_names))
         self.network = RehearsalNetwork(states, omitted={*_vlans(self.new, disks), *self._renamed})
@@ -118,17 +120,24 @@ class BootScenario:
             start_s = periods[stage].check_s + _PAUSE_S
         return periods
 
-    def files(self) -> Iterator[tuple[str, str, DiskFile]]:
-        """Yield each file's name in the scenario's folder, its path on the host, and the file."""
+    def files(self, *, is_traced: bool = False) -> Iterator[tuple[str, str, DiskFile]]:
+        """Yield each file's name in the scenario's folder, its path on the host, and the file.
+
+        If the run ``is_traced``, the commands that the change affects record that they have run.
+        """
         for name, text in scripts.SCRIPTS.items():
             yield f"common{scripts.FOLDER}/{name}", "", DiskFile(text.encode())
         for host, disks in self.disks.items():
-            root = f"hosts/{host}"
-            for path, file in disks.old.items():
+            root, old, new = f"hosts/{host}", disks.old, disks.new
+            if is_traced:
+                old, new = self.traces[host].marked_disks()
+                for mark in self.traces[host].marks:
+                    yield f"{root}{scripts.MARKS}/{mark}", "", DiskFile(b"not run\n")
+            for path, file in old.items():
                 if path not in disks.skipped:
                     yield f"{root}{path}", path, file
             for path in sorted((disks.changed.keys() & disks.new.keys()) - disks.skipped):
-                yield f"{root}{scripts.FOLDER}/new{path}", path, disks.new[path]
+                yield f"{root}{scripts.FOLDER}/new{path}", path, new[path]
             lists = {
                 "removed": disks.old.keys() - disks.new.keys(),
                 "watched": {path for path, file in disks.files() if file.name and not file.is_link},

@@ -8,12 +8,16 @@ from multicast_harness._internal.ingest.configs.linux.running_state import SHAPE
 
 FOLDER = "/var/lib/mcast"
 """The folder with the scripts, the ``new`` files, and the lists ``removed``, ``watched`` and ``units``."""
+MARKS = f"{FOLDER}/marks"
+"""The folder with one file for each traced command. The command empties its file when it runs."""
 INSTALL, RELOAD, WATCH, INSPECT = "install", "reload", "watch", "inspect"
 HAS_RULES, DENIES = "firewall has rules", "firewall denies by default"
 IPV6 = "IPv6 "
 """The prefix of the two lines above for the IPv6 rules."""
 RATE_LIMIT, READ, INTERFACE, ROUTE, PENDING = "limit ", "read ", "interface ", "route ", "pending "
 """The prefixes of the other lines that ``INSPECT`` prints."""
+RAN = "ran "
+"""The prefix of the name of each file in ``MARKS`` that is empty."""
 STATIC = "static "
 """The prefix of the neighbour and FDB entries that bind an address to a host or a port."""
 SYSCTL = "sysctl"
@@ -71,6 +75,7 @@ exit 0
     INSPECT: f"""\
 xargs -r -d '\\n' stat -c '%X %n' < {FOLDER}/watched 2> /dev/null | sed -n 's/^[1-9][0-9]* /{READ}/p'
 test -e /etc/network/interfaces.new || echo {READ}/etc/network/interfaces.new  # The boot has moved it.
+find {MARKS} -type f -empty -printf '{RAN}%f\\n' 2> /dev/null
 xargs -r -d '\\n' systemctl show -- < {FOLDER}/units | sed 's/^/{UNITS}:/'
 systemctl list-units --all --state=not-found --plain --no-legend | sed 's/ .*//; s/^/{ABSENT_UNITS}:/'
 summarise_rules() {{

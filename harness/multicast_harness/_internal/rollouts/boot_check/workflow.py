@@ -24,7 +24,7 @@ from multicast_harness._internal.replica.budget import Budget, OutOfTimeError
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
 from multicast_harness._internal.replica.trial_lab import StalledError
 from ..rehearsal.workflow import ProgressReporter, choose_backend
-from . import gaps
+from . import gaps, scripts
 from .control import Scope
 from .disks import read_disks
 from .evaluation import BootEvaluation
@@ -94,8 +94,10 @@ class BootCheck:
             closing(ScenarioRuns(backend, Path(name), budget, progress.show_time)) as runs,
         ):
             folder = Path(name, "files")
-            files = {stored: file.as_output() for stored, _, file in scenario.files()}
+            files = {stored: file.as_output() for stored, _, file in scenario.files(is_traced=True)}
             write_output_folder(folder, files, option="TMPDIR")
+            for mark in folder.glob(f"hosts/*{scripts.MARKS}/*"):
+                mark.chmod(0o666)  # A script may run as any user.
             history, _ = runs.wait(runs.submit(scenario, lambda: scenario.sections(str(folder))))
         return BootMeasurement(scenario, history)
 
