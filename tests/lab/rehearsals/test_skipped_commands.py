@@ -32,17 +32,23 @@ def unit(command, user="root"):
     return f"[Unit]\nAfter=networking.service\n[Service]\n{settings}"
 
 
+ENABLED = ("enabled", "service", "unprivileged", "loop", "inline", "met", "unmet", "restricted")
 KEPT = {
     RULES: None,
     "usr/local/sbin/enabled": f"#!/bin/sh\n{WITH_INFINIBAND}\n",
     f"{UNITS}/enabled.service": unit("/usr/local/sbin/enabled"),
 }
 OLD = {
+    f"{UNITS}/restricted.service": unit("/bin/true"),
+    f"{UNITS}/multi-user.target.wants/restricted.service": Path("../restricted.service"),
     f"{HOOKS}/edited": f"{ON_BRIDGE}{WITH_INFINIBAND}\n",
     f"{HOOKS}/removed": f"{ON_BRIDGE}{ACCEPT}\n",
     f"{HOOKS}/removed-unused": f"{ON_BRIDGE}{WITH_INFINIBAND}\n",
 }
 NEW = {
+    f"{UNITS}/restricted.service": f"{unit(ACCEPT)}[Unit]\nConditionPathExists=/dev/ipmi0\n",
+    f"{UNITS}/met.service": f"{unit(ACCEPT)}ExecCondition=test -d /etc\n",
+    f"{UNITS}/unmet.service": f"{unit(ACCEPT)}ExecCondition=test -c /dev/ipmi0\n",
     f"{HOOKS}/edited": f"{ON_BRIDGE}{WITH_INFINIBAND}\n{ACCEPT}\n",
     f"{HOOKS}/absent-card": f"{ON_BRIDGE.replace('vmbr0', 'eno9')}{ACCEPT}\n",
     f"{HOOKS}/python": "#!/usr/bin/python3\n",
@@ -65,7 +71,7 @@ def test_commands_that_a_condition_skips_withhold_the_pass(tmp_path):
     except HostError as error:
         pytest.skip(str(error))
     files = KEPT | NEW
-    for name in ("enabled", "service", "unprivileged", "loop", "inline"):
+    for name in ENABLED:
         files[f"{UNITS}/multi-user.target.wants/{name}.service"] = Path(f"../{name}.service")
     old, new = write_cluster(tmp_path / "old", KEPT | OLD), write_cluster(tmp_path / "new", files)
     interfaces = new / "n1/etc/network/interfaces"
@@ -79,9 +85,13 @@ def test_commands_that_a_condition_skips_withhold_the_pass(tmp_path):
     assert {(Path(doubt.file).name, doubt.line) for doubt in report.unverified} == {
         ("removed-unused", 3),
         ("absent-card", 3),
-        ("python", 0),
+        ("python", 1),
         ("enabled", 2),
         ("inline.service", 7),
         ("90-local.rules", 2),
         ("interfaces", len(lines)),
+        ("", 0),
     }
+    unit_doubts = [doubt.reason for doubt in report.unverified if not doubt.file]
+    skipped = [name for name in ENABLED if any(f" {name}.service" in reason for reason in unit_doubts)]
+    assert skipped == ["unmet", "restricted"]

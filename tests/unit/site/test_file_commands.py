@@ -67,7 +67,7 @@ def first_lines(script):
 )
 def test_only_commands_that_can_affect_the_network_are_listed(code, count):
     script = parse_shell_script(code.encode())
-    assert (len(script.commands), script.unparsed_lines) == (count, frozenset())
+    assert (len(script.commands), script.opaque_lines) == (count, frozenset())
 
 
 @pytest.mark.parametrize(
@@ -85,6 +85,44 @@ def test_only_commands_that_can_affect_the_network_are_listed(code, count):
 )
 def test_actions_that_no_boot_requests_are_omitted(code, lines):
     assert first_lines(parse_shell_script(code.encode())) == lines
+
+
+@pytest.mark.parametrize(
+    ("code", "is_required"),
+    [
+        ("iptables -N local 2> /dev/null || HANDLER", False),
+        ("ip route add 10.1.0.0/16 via 10.0.0.9 || { HANDLER; exit 1; }", False),
+        ("if nft -c -f $FILE; then true; else HANDLER; fi", False),
+        ("undo() { HANDLER; }; trap 'undo $LINENO' ERR", False),
+        ("undo() { HANDLER; }; trap 'true;undo' ERR EXIT", True),
+        ("iptables -N local && HANDLER", True),
+        ("! iptables -N local || HANDLER", True),
+        ("[ ! -e /dev/ipmi0 ] || HANDLER", True),
+        ("test -e /dev/ipmi0 && iptables -F || HANDLER", True),
+        ("ip link set eth0 mtu 9000 || HANDLER", True),
+        ("if nft -c -f $FILE; then HANDLER; fi", True),
+        ("if nft -c -f $FILE; test -e /a; then true; else HANDLER; fi", True),
+        ("if nft -c -f $FILE; then true; elif test -e /a; then true; else HANDLER; fi", True),
+        ("if systemctl is-active frr; then true; else HANDLER; fi", True),
+    ],
+)
+def test_handler_of_an_error_is_required_only_if_the_error_can_depend_on_the_host(code, is_required):
+    script = parse_shell_script(code.replace("HANDLER", "\nsmcroute \\\n -d").encode())
+    assert (2 in first_lines(script)) is is_required
+
+
+@pytest.mark.parametrize(
+    ("code", "is_opaque"),
+    [
+        ("ls /sys/class/net | /usr/bin/xargs -r -n1 ip link set down dev", True),
+        ("find /etc/local -name '*.nft' -exec nft -f {} ';'", True),
+        ("find /etc/local -name '*.nft'", False),
+        ("echo $PORTS | xargs", False),
+        ("NAME=$(ls | xargs -n1 basename)", False),
+    ],
+)
+def test_command_that_runs_for_each_input_cannot_be_traced(code, is_opaque):
+    assert parse_shell_script(f"true\n{code}".encode()).opaque_lines == ({2} if is_opaque else set())
 
 
 @pytest.mark.parametrize(
@@ -137,7 +175,7 @@ smcroute -d &&
 )
 def test_program_in_another_language_is_unparsed(content, is_sourced, lines, unparsed):
     script = parse_program(content, is_sourced=is_sourced)
-    assert (first_lines(script), script.unparsed_lines) == (lines, unparsed)
+    assert (first_lines(script), script.opaque_lines) == (lines, unparsed)
 
 
 def test_file_without_an_interpreter_is_not_a_program():
@@ -155,7 +193,7 @@ def test_file_without_an_interpreter_is_not_a_program():
         (UNIT, '[Service]\nExecStart=bash -c \\\n "for a in $$(ls); do smcroute $$a; done"\n', [2]),
         (UNIT, "[Service]\nExecStart=iptables -F\nExecReload=sh -c 'iptables -F'\n", []),
         (RULES, 'LABEL="start"\nSUBSYSTEM=="net", KERNEL=="ib*", ATTR{mtu}="4000"\n', [2]),
-        (INTERFACES, "iface eth0\n up iptables -F || iptables -X\n", [2, 2]),
+        (INTERFACES, "iface eth0\n up iptables -F && iptables -X\n", [2, 2]),
         (RULES, 'KERNEL=="ib*", RUN+="/bin/sh -c \'true || iptables -F\'"\n', [1, 1]),
         (RULES, 'SUBSYSTEM=="block", ATTR{queue/scheduler}="none"\n', []),
         (RULES, 'SUBSYSTEM=="net", ATTR{type}=="1", NAME=="eth0", GOTO="end"\n', []),
@@ -164,9 +202,9 @@ def test_file_without_an_interpreter_is_not_a_program():
 )
 def test_commands_are_found_in_configuration_files(path, text, lines):
     script = parse_embedded_commands(path, text.encode())
-    assert (first_lines(script), script.unparsed_lines) == (lines, frozenset())
+    assert (first_lines(script), script.opaque_lines) == (lines, frozenset())
 
 
 def test_syntax_error_in_one_hook_leaves_the_other_hooks_parsed():
     script = parse_embedded_commands(INTERFACES, b"iface eth0\n up if \\\n true\n up iptables -F\n")
-    assert (first_lines(script), script.unparsed_lines) == ([4], {2, 3})
+    assert (first_lines(script), script.opaque_lines) == ([4], {2, 3})

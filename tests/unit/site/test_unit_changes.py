@@ -4,6 +4,7 @@ import pytest
 from multicast_harness._internal.site.scripts.unit_changes import (
     configured_unit,
     has_stopped,
+    is_skipped,
     parse_units,
     untested_properties,
 )
@@ -91,3 +92,25 @@ def test_new_unit_may_have_the_defaults_of_an_ordinary_unit():
 )
 def test_only_a_daemon_counts_as_stopped(old, new, is_stopped):
     assert has_stopped({"SubState": old}, {"SubState": new}) is is_stopped
+
+
+NEVER_ACTIVE = RUNNING | {"ExecMainStartTimestampMonotonic": "0", "ActiveEnterTimestampMonotonic": "0"}
+WITH_CONDITION = NEVER_ACTIVE | {"ExecCondition": "{ path=/usr/bin/test"}
+UNMET = {"ConditionResult": "no", "ConditionTimestampMonotonic": "4"}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "expected"),
+    [
+        pytest.param({}, WITH_CONDITION, True, id="only-the-condition-has-run"),
+        pytest.param({}, WITH_CONDITION | {"ExecMainStartTimestampMonotonic": "6"}, False, id="oneshot"),
+        pytest.param({}, WITH_CONDITION | {"ActiveEnterTimestampMonotonic": "6"}, False, id="forking"),
+        pytest.param({}, NEVER_ACTIVE, False, id="failed-without-a-condition"),
+        pytest.param(RUNNING, UNMET, True, id="new-condition"),
+        pytest.param(RUNNING, UNMET | {"ConditionTimestampMonotonic": "0"}, False, id="disabled"),
+        pytest.param(RUNNING, UNMET | {"ConditionResult": "yes"}, False, id="still-waiting"),
+        pytest.param({}, UNMET, False, id="unused-in-both-boots"),
+    ],
+)
+def test_unit_is_skipped_if_a_condition_keeps_its_commands_from_running(old, new, expected):
+    assert is_skipped(old, new) is expected

@@ -112,6 +112,14 @@ def test_script_that_becomes_executable_is_traced_entirely():
     assert selection(HostTrace(HostDisks(old, disk({HOOK: SCRIPT}, "new")))) == {f"new{HOOK}": [3, 5]}
 
 
+def test_script_that_is_no_longer_executable_leaves_its_marks_with_the_old_files():
+    host = HostTrace(HostDisks(disk({HOOK: SCRIPT}, "old"), {HOOK: DiskFile(SCRIPT.encode(), name="new")}))
+    old, new = (version[HOOK] for version in host.marked_disks())
+    assert (old.is_executable, new.is_executable) == (True, False)
+    assert all(mark in old.text for mark in host.marks)
+    assert len(host.marks) == 2
+
+
 def test_files_that_the_lab_adds_are_not_traced():
     caller = disk({HOOK: f"#!/bin/sh\n{HELPER}\n"}, "new")
     host = HostTrace(HostDisks({}, caller | {HELPER: DiskFile(SCRIPT.encode())}))
@@ -161,15 +169,15 @@ def test_commands_outside_of_executable_scripts_are_traced(old, edits, selected)
 @pytest.mark.parametrize(
     ("old", "edits", "results"),
     [
-        ({}, {HOOK: PYTHON}, [False]),
-        ({HOOK: PYTHON}, {HOOK: f"{PYTHON}print()\n"}, [False]),
-        ({}, {HOOK: SCRIPT}, [True]),
-        ({INTERFACES: f"{STANZA} up if\n"}, {INTERFACES: f"{STANZA} up if\n up iptables -X\n"}, [True]),
-        ({INTERFACES: STANZA}, {INTERFACES: f"{STANZA} up if\n"}, [False]),
+        ({}, {HOOK: PYTHON}, [1]),
+        ({HOOK: PYTHON}, {HOOK: f"{PYTHON}print()\n"}, [1]),
+        ({}, {HOOK: SCRIPT}, [0]),
+        ({INTERFACES: f"{STANZA} up if\n"}, {INTERFACES: f"{STANZA} up if\n up iptables -X\n"}, [0]),
+        ({INTERFACES: STANZA}, {INTERFACES: f"{STANZA} up if\n"}, [3]),
     ],
 )
-def test_trace_is_incomplete_if_the_change_affects_unparsed_code(old, edits, results):
-    assert [each.is_complete for each in trace(old, edits).files] == results
+def test_first_affected_line_that_cannot_be_traced_is_recorded(old, edits, results):
+    assert [each.opaque_line for each in trace(old, edits).files] == results
 
 
 def test_each_version_gets_only_its_own_marks():

@@ -41,8 +41,8 @@ class TracedFile:
     """The names of the changed files that affect the commands."""
     is_removal: bool = False
     """Whether the file is that of OLD, and the change removes the commands."""
-    is_complete: bool = True
-    """False if the file may contain further commands, because it could not be parsed."""
+    opaque_line: int = 0
+    """The first affected line whose commands cannot be traced, if there is one."""
 
     def mark_of(self, command: ShellCommand) -> str:
         """Return the name of the file that a command empties. Hosts with the same script use one name."""
@@ -104,14 +104,14 @@ class HostTrace:
         return sorted(names)
 
     def marked_disks(self) -> tuple[_Disk, _Disk]:
-        """Return the files of OLD and NEW with the marks. An unchanged file is the same in both."""
+        """Return the files of OLD and NEW with the marks. Versions with the same content share them."""
         old, new = dict(self._disks.old), dict(self._disks.new)
         for traced in self.files:
-            marked = traced.marked()
-            if not traced.is_removal:
-                new[traced.path] = marked
-            if traced.is_removal or traced.path not in self._disks.changed:
-                old[traced.path] = marked
+            content = traced.marked().content
+            for disk in (old, new):
+                file = disk.get(traced.path)
+                if file is not None and file.content == traced.file.content:
+                    disk[traced.path] = replace(file, content=content)
         return old, new
 
     def _removals(self) -> Iterator[TracedFile]:
@@ -234,6 +234,6 @@ def _trace(
     commands = [
         command for command in script.commands if lines is None or not lines.isdisjoint(command.lines)
     ]
-    unparsed = script.unparsed_lines if lines is None else script.unparsed_lines & lines
-    if commands or unparsed:
-        yield TracedFile(path, file, tuple(commands), frozenset(causes), is_complete=not unparsed)
+    opaque = script.opaque_lines if lines is None else script.opaque_lines & lines
+    if commands or opaque:
+        yield TracedFile(path, file, tuple(commands), frozenset(causes), opaque_line=min(opaque, default=0))

@@ -10,7 +10,7 @@ from multicast_harness._internal.changes.change_check.line_diff import Unverifie
 from multicast_harness._internal.changes.change_check.rejections import Rejection
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.site.host_settings.sysctl_changes import SysctlChange, compare_sysctls
-from multicast_harness._internal.site.scripts.unit_changes import has_stopped, untested_properties
+from multicast_harness._internal.site.scripts.unit_changes import has_stopped, is_skipped, untested_properties
 from multicast_harness._internal.text import abbreviate
 from ..procedures.ordering.assessments import assessment_of
 from ..rehearsal.host_links import host_table
@@ -66,13 +66,19 @@ def _unit_doubts(measurement: BootMeasurement, host: str) -> Iterator[Unverified
         absent.update(measurement.output(host, stage, scripts.ABSENT_UNITS).split())
     for name in sorted(old_units.keys() | new_units.keys()):
         old, new = old_units.get(name, {}), new_units.get(name, {})
+        code = AssumptionCode.BOOT_SETTING
         if has_stopped(old, new):
             reason = f"after the reboot, {host} no longer runs {name}"
+        elif is_skipped(old, new):
+            reason = (
+                f"a condition has skipped the commands of {name} on {host}, so their effect is not tested"
+            )
+            code = AssumptionCode.SKIPPED_COMMAND
         elif keys := list(untested_properties(old, new, absent, ordinary)):
             reason = f"the run has not tested the new {abbreviate(keys, _MAX_NAMED)} of {name} on {host}"
         else:
             continue
-        yield Unverified(file="", reason=reason, code=AssumptionCode.BOOT_SETTING)
+        yield Unverified(file="", reason=reason, code=code)
 
 
 def changes_paths(measurement: BootMeasurement) -> bool:

@@ -19,9 +19,7 @@ SAME_CONDITIONS = AssumptionCode.HOST_SETTING.assumption(
     "values on the real hosts",
 )
 _MAX_NAMED = 3
-_REMEDY = "correct the condition that skips the command, or try the change on a spare host"
-_UNTRACED = "the lab cannot trace the commands in this file, so it may have skipped some of them"
-_UNTRACED_REMEDY = "try the change on a spare host"
+_REMEDY = "try the change on a spare host"
 
 
 def skipped_command_doubts(measurement: BootMeasurement, doubted: set[str]) -> Iterator[Unverified]:
@@ -29,15 +27,16 @@ def skipped_command_doubts(measurement: BootMeasurement, doubted: set[str]) -> I
     listings: set[str] = set()
     for host in measurement.scenario.disks:
         listings |= measurement.listing(host, BootStage.REBOOTED)
-    code = AssumptionCode.SKIPPED_COMMAND
     for traced in _used_files(measurement, doubted):
         skipped = [each for each in traced.commands if scripts.RAN + traced.mark_of(each) not in listings]
-        lines = sorted({command.lines.start for command in skipped})
-        if lines:
-            reason = _describe(lines, is_removal=traced.is_removal)
-            yield Unverified(file=traced.file.name, line=lines[0], reason=reason, code=code, remedy=_REMEDY)
-        elif not traced.is_complete:
-            yield Unverified(file=traced.file.name, reason=_UNTRACED, code=code, remedy=_UNTRACED_REMEDY)
+        if lines := sorted({command.lines.start for command in skipped}):
+            line, reason = lines[0], _describe(traced, lines)
+        elif line := traced.opaque_line:
+            reason = f"the lab cannot trace all commands of {traced.path}, and may have skipped some of them"
+        else:
+            continue
+        code = AssumptionCode.SKIPPED_COMMAND
+        yield Unverified(file=traced.file.name, line=line, reason=reason, code=code, remedy=_REMEDY)
 
 
 def _used_files(measurement: BootMeasurement, doubted: set[str]) -> Iterator[TracedFile]:
@@ -49,12 +48,7 @@ def _used_files(measurement: BootMeasurement, doubted: set[str]) -> Iterator[Tra
                 yield traced
 
 
-def _describe(lines: list[int], *, is_removal: bool) -> str:
-    others = [str(line) for line in lines[1:]]
-    subject = "a command that the change removes from this line" if is_removal else "a command in this line"
-    reason = f"no booted host has run {subject}, so its effect is not tested"
-    if others:
-        reason += (
-            f"; the same applies to {'lines' if others[1:] else 'line'} {abbreviate(others, _MAX_NAMED)}"
-        )
-    return reason
+def _describe(traced: TracedFile, lines: list[int]) -> str:
+    place = f"{'lines' if lines[1:] else 'line'} {abbreviate(lines, _MAX_NAMED)} of {traced.path}"
+    commands = "removed commands" if traced.is_removal else "commands"
+    return f"every booted host has skipped {commands} in {place}, so their effect is not tested"

@@ -51,12 +51,12 @@ def parse_embedded_commands(path: str, content: bytes) -> ShellScript:
 def _join(scripts: Iterable[tuple[range, ShellScript]]) -> ShellScript:
     """Combine independent statements. Each command gets all lines of its statement, which it depends on."""
     commands = []
-    unparsed: set[int] = set()
+    opaque: set[int] = set()
     for lines, script in scripts:
         commands += [replace(command, lines=lines) for command in script.commands]
-        if script.unparsed_lines:
-            unparsed.update(lines)
-    return ShellScript(commands=tuple(commands), unparsed_lines=frozenset(unparsed))
+        if script.opaque_lines:
+            opaque.update(lines)
+    return ShellScript(commands=tuple(commands), opaque_lines=frozenset(opaque))
 
 
 def _statements(content: bytes) -> Iterator[tuple[range, re.Match[bytes]]]:

@@ -24,6 +24,8 @@ _BUILTINS = frozenset({"break", "continue", "shift", "cd", "read", "wait", "geto
 """The builtins that only affect the shell. ``kernel_commands`` knows the other harmless commands."""
 _MANUAL_ACTIONS = frozenset({"stop", "restart", "try-restart", "reload", "force-reload", "status"})
 """The arguments with which a boot never calls a service's script."""
+_SOFTWARE_STATE = frozenset({Subject.FIREWALL, Subject.ADDRESS, Subject.ROUTE, Subject.RULE})
+_NAME = re.compile(r"[^\s;&|]+")
 _FIRST_ARGUMENT = re.compile(r"\$\{?1\b.*")
 _VARIABLE = re.compile(r"\$\{?(\w+)")
 _ASSIGNED_VARIABLE = re.compile(r"(\w+)\+?=")
@@ -48,8 +50,8 @@ class ShellScript:
     commands: tuple[ShellCommand, ...] = ()
     control_lines: frozenset[int] = frozenset()
     """The lines that can influence other commands, such as conditions and assignments."""
-    unparsed_lines: frozenset[int] = frozenset()
-    """The lines whose commands are unknown, because their language or their syntax is unsupported."""
+    opaque_lines: frozenset[int] = frozenset()
+    """The lines whose commands have no slot, because of their language, their syntax or a call by xargs."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -65,7 +67,8 @@ class _Context:
     is_statement: bool = True
     """Whether the node stands alone, and is not a condition or a part of a list or a pipeline."""
     is_substituted: bool = False
-    is_manual: bool = False
+    is_optional: bool = False
+    """Whether the node handles a manual action or an error, so that a boot need not run it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,10 +124,9 @@ class _Walk:
         return list(_children(node, context))
 
     def _add_command(self, node: Node, context: _Context) -> None:
-        name, arguments = node.child_by_field_name("name"), node.children_by_field_name("argument")
-        words = tuple(map(_text, [name, *arguments])) if node.type == "command" else ()
+        words = _words(node) if node.type == "command" else ()
         if len(words) > 2 and words[0].rpartition("/")[2] in SHELLS and re.fullmatch(r"-\w*c", words[1]):
-            code = arguments[1]
+            code = node.children_by_field_name("argument")[1]
             if code.type in {"string", "raw_string"}:
                 source = (code.text or b"")[1:-1]
                 self.has_error |= _ESCAPED_QUOTE.search(source) is not None
@@ -138,7 +140,7 @@ class _Walk:
 def unparsed_script(source: bytes) -> ShellScript:
     """Return the description of a program whose commands are unknown."""
     lines = frozenset(range(1, source.count(b"\n") + 2))
-    return ShellScript(control_lines=lines, unparsed_lines=lines)
+    return ShellScript(control_lines=lines, opaque_lines=lines)
 
 
 def parse_shell_script(source: bytes, *, offset: int = 0) -> ShellScript:
@@ -147,16 +149,21 @@ def parse_shell_script(source: bytes, *, offset: int = 0) -> ShellScript:
     walk.read(source, _Context(offset=offset, line=1))
     if walk.has_error:
         return unparsed_script(source)
-    at_boot = _run_at_boot(walk)
-    effective = {command for command in at_boot if _has_effect(command, walk.functions)}
-    effective |= _assignments_for(effective, at_boot)
+    required = _required_commands(walk)
+    effective = {command for command in required if _has_effect(command, walk.functions)}
+    effective |= _assignments_for(effective, required)
     control_lines = set(walk.syntax_lines)
     for command in walk.commands:
         if not (command in effective and command.words and command.context.is_statement):
             control_lines.update(command.lines)
-    ordered = [command for command in at_boot if command in effective]
+    ordered = [command for command in required if command in effective]
+    opaque_lines: set[int] = set()
+    for command in filter(_runs_for_each_input, ordered):
+        opaque_lines.update(command.lines)
     return ShellScript(
-        commands=_with_shared_slots(ordered, source, offset), control_lines=frozenset(control_lines)
+        commands=_with_shared_slots(ordered, source, offset),
+        control_lines=frozenset(control_lines),
+        opaque_lines=frozenset(opaque_lines),
     )
 
 
@@ -164,6 +171,11 @@ def _text(node: Node | None) -> str:
     """Return the text of a word without its quotes."""
     text = node.text.decode(errors="replace") if node and node.text else ""
     return text.replace('"', "").replace("'", "")
+
+
+def _words(command: Node) -> tuple[str, ...]:
+    parts = [command.child_by_field_name("name"), *command.children_by_field_name("argument")]
+    return tuple(map(_text, parts))
 
 
 def _lines(node: Node, context: _Context) -> range:
@@ -197,7 +209,6 @@ def _children(node: Node, context: _Context) -> Iterator[tuple[Node, _Context]]:
         context = replace(context, is_substituted=True, is_statement=False, redirections=())
     elif node.type == "redirected_statement":
         context = replace(context, redirections=(*context.redirections, *_output_files(node)))
-    is_dispatch = node.type == "case_statement" and _selects_by_argument(node)
     is_body = node.type in _BLOCKS or node.type in {"redirected_statement", "function_definition"}
     children = node.children
     for child in children:
@@ -207,30 +218,61 @@ def _children(node: Node, context: _Context) -> Iterator[tuple[Node, _Context]]:
         # The grammar attaches the redirection of the last command to its whole list or pipeline.
         if node.type in {"list", "pipeline"} and child is not children[-1]:
             inner = replace(inner, redirections=())
-        if is_dispatch and child.type == "case_item":
-            patterns = set(map(_text, child.children_by_field_name("value")))
-            inner = replace(inner, is_manual=context.is_manual or patterns <= _MANUAL_ACTIONS)
+        if _is_optional(child, node):
+            inner = replace(inner, is_optional=True)
         yield child, inner
         is_body |= child.type == "then"
 
 
-def _selects_by_argument(case: Node) -> bool:
-    return _FIRST_ARGUMENT.fullmatch(_text(case.child_by_field_name("value"))) is not None
+def _is_optional(node: Node, parent: Node) -> bool:
+    """Return whether a node is the branch for a manual action, or for the failure of a network command."""
+    if node.type == "case_item":
+        patterns = set(map(_text, node.children_by_field_name("value")))
+        selector = _text(parent.child_by_field_name("value"))
+        return patterns <= _MANUAL_ACTIONS and _FIRST_ARGUMENT.fullmatch(selector) is not None
+    if node.type == "else_clause":
+        conditions = [each for each in parent.children_by_field_name("condition") if each.is_named]
+        has_one_condition = len(conditions) == 1 and all(
+            each.type != "elif_clause" for each in parent.children
+        )
+        return has_one_condition and _is_independent_of_hardware(conditions[0])
+    if parent.type == "list" and node == parent.children[-1]:
+        first, operator, *_ = parent.children
+        return operator.type == "||" and _is_independent_of_hardware(first)
+    return False
 
 
-def _run_at_boot(walk: _Walk) -> list[_SimpleCommand]:
-    """Return the commands, except for the manual actions and the functions that only these actions call."""
-    callers: dict[str, set[str | None]] = {}  # None stands for a manual action.
+def _is_independent_of_hardware(node: Node) -> bool:
+    """Return whether a node is a network command that also succeeds on a real host if it does in a lab."""
+    if node.type == "redirected_statement":
+        node = node.children[0]
+    return node.type == "command" and parse_kernel_command(_words(node)).subject in _SOFTWARE_STATE
+
+
+def _required_commands(walk: _Walk) -> list[_SimpleCommand]:
+    """Return the commands, except for the optional ones and the functions that only these call."""
+    callers: dict[str, set[str | None]] = {}  # None stands for an optional command.
     for command in walk.commands:
-        caller = None if command.context.is_manual else command.context.function
+        is_error_trap = command.program == "trap" and command.words[2:] == ("ERR",)
+        caller = None if command.context.is_optional or is_error_trap else command.context.function
         # The argument of trap or of a function may name a function, but "ip link set eth0 up" does not.
         calls_arguments = command.program == "trap" or command.program in walk.functions
-        for name in walk.functions.intersection(command.words if calls_arguments else [command.program]):
+        names = _NAME.findall(" ".join(command.words)) if calls_arguments else [command.program]
+        for name in walk.functions.intersection(names):
             callers.setdefault(name, set()).add(caller)
-    manual: set[str | None] = {None}
-    while found := {name for name in callers.keys() - manual if callers[name] <= manual}:
-        manual |= found
-    return [each for each in walk.commands if not (each.context.is_manual or each.context.function in manual)]
+    optional: set[str | None] = {None}
+    while found := {name for name in callers.keys() - optional if callers[name] <= optional}:
+        optional |= found
+    required = [command for command in walk.commands if not command.context.is_optional]
+    return [command for command in required if command.context.function not in optional]
+
+
+def _runs_for_each_input(command: _SimpleCommand) -> bool:
+    """Return whether a command runs another program for each input, and therefore possibly never."""
+    program = command.program.rpartition("/")[2]
+    if program == "find":
+        return not {"-exec", "-execdir"}.isdisjoint(command.words)
+    return program == "xargs" and len(command.words) > 1
 
 
 def _has_effect(command: _SimpleCommand, functions: set[str]) -> bool:

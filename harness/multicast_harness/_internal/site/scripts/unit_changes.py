@@ -63,6 +63,15 @@ def has_started(unit: Properties) -> bool:
     return unit.get("InactiveExitTimestampMonotonic", "0") != "0"
 
 
+def is_skipped(old: Properties, new: Properties) -> bool:
+    """Return whether a condition has skipped the commands of a unit that counts as started in either boot."""
+    if has_started(new):  # This includes a unit that has only run its ExecCondition.
+        times = new.get("ExecMainStartTimestampMonotonic"), new.get("ActiveEnterTimestampMonotonic")
+        return "ExecCondition" in new and times == ("0", "0")
+    has_checked = new.get("ConditionTimestampMonotonic", "0") != "0"
+    return has_started(old) and has_checked and new.get("ConditionResult") == "no"
+
+
 def has_stopped(old: Properties, new: Properties) -> bool:
     """Return whether a daemon no longer runs. Its clients may exist only on the real host."""
     return old.get("SubState") == "running" and new.get("SubState") != "running"
