@@ -17,11 +17,13 @@ from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.site.host_files import StartupCommand
 from multicast_harness._internal.site.linux_commands import LinuxCommand, firewall_call
-from multicast_harness._internal.site.scripts.kernel_commands import Subject, Verb
+from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand, Subject, Verb
 from ..crossings import RouteSource
 from ..hops import HostHop
 from ..membership_filters import membership_messages
 from ..state import SiteState
+
+_FLUSHING = frozenset({"-F", "--flush", "flush"})
 
 
 class HostFlow(NamedTuple):
@@ -39,11 +41,11 @@ class HookedFirewall:
     def __init__(self, start: Sequence[FirewallCommand], startup: Iterable[StartupCommand] = ()) -> None:
         self._start = start
         self._hooks = [entry for entry in startup if _hook_calls(entry)]
-        self._loaded: dict[int, tuple[Ruleset, tuple[str, ...]]] = {}
+        self._loaded: dict[tuple[int, bool], tuple[Ruleset, tuple[str, ...]]] = {}
 
     def passes(self, flow: HostFlow) -> bool:
         """Return whether a packet certainly passes after all hooks."""
-        return self._passes_after(len(self._hooks), flow)
+        return self._result_after(len(self._hooks), flow) is True
 
     def dropping_hooks(self, flows: Mapping[HostFlow, str]) -> Iterator[tuple[StartupCommand, str]]:
         """Yield each hook after which a packet no longer passes, with the need of that packet."""
@@ -52,36 +54,69 @@ class HookedFirewall:
         for flow, need in flows.items():
             if self.passes(flow):
                 continue
-            for count in reversed(range(len(self._hooks))):
-                if self._passes_after(count, flow):
-                    yield self._hooks[count], need
-                    break
-            else:  # The start itself is undecided, so it may hide the effect of a hook.
-                if self._start:
-                    inserting = [hook for hook in self._hooks if hook.command.verb is Verb.INSERT]
-                    yield from HookedFirewall((), inserting).dropping_hooks({flow: need})
+            if closing := self._closing_hook(flow):
+                yield closing, need
+            elif self._start:  # The start itself is undecided, so it may hide the effect of a hook.
+                inserting = [hook for hook in self._hooks if hook.command.verb is Verb.INSERT]
+                yield from HookedFirewall((), inserting).dropping_hooks({flow: need})
         if self._load(len(self._hooks))[1] != self._load(0)[1]:
             for count, hook in enumerate(self._hooks):
                 is_evaluated = self._load(count + 1)[1] == self._load(count)[1]
                 if hook.command.drops and not is_evaluated:
                     yield hook, next(iter(flows.values()))
 
-    def _load(self, count: int) -> tuple[Ruleset, tuple[str, ...]]:
-        """Return the rules and the errors after the first ``count`` hooks."""
-        if count not in self._loaded:
+    def _closing_hook(self, flow: HostFlow) -> StartupCommand | None:
+        """Return the hook after which a packet no longer passes, or else is certainly dropped, or None."""
+        results = [self._result_after(count, flow) for count in range(len(self._hooks) + 1)]
+        for better_result in (True, None):
+            if results[-1] is better_result:
+                return None
+            for count in reversed(range(len(self._hooks))):
+                if results[count] is better_result:
+                    return self._hooks[count]
+        return None
+
+    def _load(self, count: int, *, skips_flushes: bool = False) -> tuple[Ruleset, tuple[str, ...]]:
+        """Return the rules and the errors after the first ``count`` hooks.
+
+        If ``skips_flushes`` is true, the flushes that depend on a condition do not run.
+        """
+        key = count, skips_flushes
+        if key not in self._loaded:
             commands = list(self._start)
             for hook in self._hooks[:count]:
-                commands += _hook_calls(hook)
-            self._loaded[count] = load_ruleset(commands)
-        return self._loaded[count]
+                if not (skips_flushes and _is_conditional_flush(hook)):
+                    commands += _hook_calls(hook)
+            self._loaded[key] = load_ruleset(commands)
+        return self._loaded[key]
 
-    def _passes_after(self, count: int, flow: HostFlow) -> bool:
+    def _result_after(self, count: int, flow: HostFlow) -> bool | None:
+        """Return whether a packet passes after the first ``count`` hooks, or None if that is undecided."""
+        rulesets = [self._load(count)[0]]
+        if any(map(_is_conditional_flush, self._hooks)):
+            # A flush removes the rules that accept as well as those that drop, so either case may be worse.
+            rulesets.append(self._load(count, skips_flushes=True)[0])
         context = FlowContext(own=flow.own, is_bridged=flow.is_bridged)
-        try:
-            results = chain_results(self._load(count)[0], flow.packet, flow.direction, context)
-        except TooManyRulesError:
+        results = set()
+        for ruleset in rulesets:
+            try:
+                chains = chain_results(ruleset, flow.packet, flow.direction, context)
+            except TooManyRulesError:
+                return None
+            results.update(chain.passes for chain in chains)
+        if False in results:
             return False
-        return all(result.drop is None for result in results)
+        return None if None in results else True
+
+
+def _is_conditional_flush(hook: StartupCommand) -> bool:
+    return not hook.line.is_certain and not _FLUSHING.isdisjoint(hook.command.argv)
+
+
+def _opens_firewall(command: KernelCommand) -> bool:
+    """Return whether a command adds a rule or a policy that lets packets pass, or deletes any other rule."""
+    lets_pass = command.target in {"ACCEPT", "RETURN"}
+    return not lets_pass if command.verb is Verb.DELETE else lets_pass
 
 
 def _hook_calls(hook: StartupCommand) -> list[FirewallCommand]:
@@ -89,7 +124,7 @@ def _hook_calls(hook: StartupCommand) -> list[FirewallCommand]:
     command = hook.command
     if command.subject is not Subject.FIREWALL or command.verb is Verb.LOAD:
         return []
-    if not hook.line.is_certain and (command.target == "ACCEPT" or command.verb is Verb.DELETE):
+    if not hook.line.is_certain and _opens_firewall(command):
         return []
     if command.drops and command.has_variable and command.chain is not None:
         # The rule may match any packet.
