@@ -27,7 +27,7 @@ def momentary_properties(
                 yield key
 
     for node, peer, link in _misaddressed_links(start.state):
-        broken = Property(Aspect.LINK, (node, peer), link)
+        broken = Property.of_pair(Aspect.LINK, (node, peer), link)
         if observed.holds.get(broken) is False and shown.holds.get(broken) is False:
             # The other nodes reach both ends, so the order of events decides which end they exclude.
             for key in observed.holds.keys() - {Property.of_pair(Aspect.PEERS, (node, peer))}:
