@@ -6,19 +6,23 @@ import hashlib
 import json
 from collections.abc import Mapping
 from dataclasses import replace
+from functools import lru_cache
 from ipaddress import ip_interface
 
-from multicast_harness._internal.changes.needs.state import SiteState
+from multicast_harness._internal.changes.needs.state import ByIdentity, SiteState
 from multicast_harness._internal.changes.needs.versions import resolve_versions
 from multicast_harness._internal.collect.boot_scripts import BOOT_SCRIPTS
 from multicast_harness._internal.ingest.load import Site
 
 from support.sites.collected_sites import WORKING, quorum_status
 from support.sites.editing import Edit, Files
+from tests.unit.changes.needs.three_nodes import remove
 
 NODE_RECORD = "commands/node.json"
 OPEN_FIREWALL = {"iptables-save -c": ""}
 STOPPED = {"corosync-quorumtool -s": "Cannot initialize CMAP service\n"}
+WITHOUT_SWITCH = remove("sw.cfg")
+"""Saves the time for parsing the switch, in the tests that concern only the hosts."""
 _ITEMS = {BOOT_SCRIPTS: "", NODE_RECORD: "mcast collect"}
 """The command of each item that has a fixed path in an archive."""
 
@@ -106,5 +110,10 @@ def from_files(site: Site) -> Site:
 
 
 def state_of(site: Site) -> SiteState:
-    """Resolve a site that does not change."""
-    return resolve_versions([site, site]).states[0]
+    """Resolve a site that does not change. The rows of a table share the result."""
+    return _resolve(ByIdentity(site))
+
+
+@lru_cache(maxsize=16)
+def _resolve(site: ByIdentity[Site]) -> SiteState:
+    return resolve_versions([site.value, site.value]).states[0]

@@ -21,6 +21,7 @@ from tests.unit.changes.needs.collected_nodes import (
     status,
     working_cards,
 )
+from tests.unit.changes.needs.three_nodes import NODES
 
 ENO1 = card("eno1", "10.0.10.13/24")
 LOOPBACK = card("lo", "127.0.0.1/8")
@@ -146,18 +147,15 @@ def test_hosts_whose_running_state_differs_from_their_files(cached_cluster, edit
 
 
 @pytest.mark.parametrize(
-    ("edits", "node", "is_settled"),
+    ("edits", "settled"),
     [
-        row("the first archive lists the network and the firewall", [N2, N3], "n2", True),
-        row("the second archive lists them too", [N2, N3], "n3", True),
-        row("only other hosts have archives", [N2, N3], "n1", False),
-        row("the archive has another host name", [N3_AS_PVE3], "n3", True),
-        row("the archive lacks the firewall", [archive("n3", working_cards(3))], "n3", False),
-        row("a hook may have changed an address", [N2_DRIFTED, N3], "n2", False),
-        row("only another host has drifted", [N2_DRIFTED, N3], "n3", True),
-        row("the first of two drifted hosts", [N2_DRIFTED, N3_DRIFTED], "n2", False),
-        row("the second of two drifted hosts", [N2_DRIFTED, N3_DRIFTED], "n3", False),
+        row("two archives list the network and the firewall", [N2, N3], ["n2", "n3"]),
+        row("the archive has another host name", [N3_AS_PVE3], ["n3"]),
+        row("the archive lacks the firewall", [archive("n3", working_cards(3))], []),
+        row("a hook may have changed the address of one host", [N2_DRIFTED, N3], ["n3"]),
+        row("both hosts have other addresses", [N2_DRIFTED, N3_DRIFTED], []),
     ],
 )
-def test_archive_records_the_results_of_the_hooks(cached_cluster, edits, node, is_settled):
-    assert has_settled_hooks(node, cached_cluster.site(edits)) is is_settled
+def test_archive_records_the_results_of_the_hooks(cached_cluster, edits, settled):
+    site = cached_cluster.site(edits)
+    assert [node for node in NODES if has_settled_hooks(node, site)] == settled

@@ -13,6 +13,7 @@ from support.sites.recorded_interfaces import RULES
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import (
     OPEN_FIREWALL,
+    WITHOUT_SWITCH,
     archive,
     from_files,
     state_of,
@@ -51,6 +52,7 @@ CONDITIONAL_RULE = "post-up test -e /run/closed && iptables -A INPUT -p udp -j D
 N3_SETTINGS = (
     UNKNOWN_OPTION,
     PROMISCUOUS,
+    "clag-id 1",
     LOOSE_FILTER,
     LOOSE_FILTER_AND_SCRIPT,
     IPV6_SYSCTL,
@@ -66,14 +68,15 @@ UNFLOODED = "bridge-multicast-flood off"
 
 
 @pytest.fixture(scope="module")
-def lines_of_files(cached_cluster):
+def site_of_files(cached_cluster):
     edits = [
+        WITHOUT_SWITCH,
         append(interfaces("n1"), f"{STOCK_INCLUDE}\n{OTHER_INCLUDE}\n"),
         append(interfaces("n2"), settings(BLACKHOLE)),
         append(interfaces("n3"), settings(*N3_SETTINGS)),
         append(interfaces("n3"), f"{BRIDGE}auto eno3\niface eno3 inet manual\n {UNFLOODED}\n"),
     ]
-    return lines_by_text(cached_cluster.site(edits))
+    return cached_cluster.site(edits)
 
 
 @pytest.mark.parametrize(
@@ -84,6 +87,7 @@ def lines_of_files(cached_cluster):
         row("the route lookup evaluates a blackhole", "n2", BLACKHOLE, None),
         row("an unknown option", "n3", UNKNOWN_OPTION, "ANY"),
         row("promiscuous mode cannot remove a path", "n3", PROMISCUOUS, None),
+        row("a known option that may interrupt traffic", "n3", "clag-id 1", "ANY"),
         row("a harmless sysctl", "n3", LOOSE_FILTER, None),
         row("a script follows the harmless sysctl", "n3", LOOSE_FILTER_AND_SCRIPT, "ANY"),
         row("neighbour discovery concerns only IPv6", "n3", IPV6_SYSCTL, "IPV6"),
@@ -92,8 +96,8 @@ def lines_of_files(cached_cluster):
         row("a port that does not flood multicast", "n3", UNFLOODED, "MULTICAST"),
     ],
 )
-def test_line_concerns_the_traffic_that_it_may_drop(lines_of_files, host, text, selector):
-    line = lines_of_files.get((host, text))
+def test_line_concerns_the_traffic_that_it_may_drop(site_of_files, host, text, selector):
+    line = lines_by_text(site_of_files).get((host, text))
     assert (line and line.selector.name) == selector
 
 
@@ -105,8 +109,8 @@ def test_line_concerns_the_traffic_that_it_may_drop(lines_of_files, host, text, 
         row("a script may change any interface", LOOSE_FILTER_AND_SCRIPT, set()),
     ],
 )
-def test_line_concerns_its_interface_or_the_whole_host(lines_of_files, text, subjects):
-    assert lines_of_files["n3", text].scope.subjects == subjects
+def test_line_concerns_its_interface_or_the_whole_host(site_of_files, text, subjects):
+    assert lines_by_text(site_of_files)["n3", text].scope.subjects == subjects
 
 
 @pytest.mark.parametrize(
@@ -119,28 +123,30 @@ def test_line_concerns_its_interface_or_the_whole_host(lines_of_files, text, sub
         row("the line is not a hook", UNKNOWN_OPTION, False),
     ],
 )
-def test_only_a_plain_ip_rule_can_be_evaluated(lines_of_files, text, has_ruleset):
-    assert (lines_of_files["n3", text].ruleset is not None) is has_ruleset
+def test_only_a_plain_ip_rule_can_be_evaluated(site_of_files, text, has_ruleset):
+    assert (lines_by_text(site_of_files)["n3", text].ruleset is not None) is has_ruleset
 
 
 NOTIFY, TUNE, UNLISTED = (f"post-up /usr/local/bin/{name}" for name in ("notify", "tune", "unlisted"))
 NOTIFY_AND_SHAPE = f"{NOTIFY}; tc qdisc add dev eno2 root tbf rate 1mbit burst 32kbit latency 400ms"
+SHAPE_FIRST_CARD = "post-up tc qdisc add dev eno1 root tbf rate 1mbit"
 FIRST_CARD_HOOK = "post-up /usr/local/bin/first"
 
 
 @pytest.fixture(scope="module")
-def lines_of_archives(cached_cluster):
+def site_of_archives(cached_cluster):
     """The archive of n3 records the results of its hooks, whereas that of n2 lacks the firewall."""
-    hooks = settings(NOTIFY, TUNE, UNLISTED, UNKNOWN_OPTION, IPV4_RULE, "vrf red")
+    hooks = settings(NOTIFY, TUNE, UNLISTED, SHAPE_FIRST_CARD, IPV4_RULE)
     summary = {BOOT_SCRIPTS: "/etc/network/interfaces 9:\n/etc/network/interfaces 10: route\n"}
     edits = [
+        WITHOUT_SWITCH,
         add_to_card("n?", "eno1", FIRST_CARD_HOOK),
         append(interfaces("n?"), hooks),
         append(interfaces("n3"), f"{OTHER_INCLUDE}\n"),
         archive("n2", working_cards(2), summary),
         archive("n3", working_cards(3), summary, OPEN_FIREWALL),
     ]
-    return lines_by_text(from_files(cached_cluster.site(edits)))
+    return from_files(cached_cluster.site(edits))
 
 
 @pytest.mark.parametrize(
@@ -152,18 +158,20 @@ def lines_of_archives(cached_cluster):
         row("the summary lacks the script", "n2", UNLISTED, set()),
         row("the archive records the result of a hook", "n3", TUNE, {"eno2"}),
         row("that hook is in the first stanza", "n3", FIRST_CARD_HOOK, {"eno1"}),
+        row("a hook names another interface than its stanza", "n3", SHAPE_FIRST_CARD, {"eno1"}),
         row("a firewall rule filters every interface", "n3", IPV4_RULE, set()),
         row("an included file is not a hook", "n3", OTHER_INCLUDE, set()),
     ],
 )
-def test_archive_limits_the_scope_of_a_hook(lines_of_archives, host, text, subjects):
-    line = lines_of_archives.get((host, text))
+def test_archive_limits_the_scope_of_a_hook(site_of_archives, host, text, subjects):
+    line = lines_by_text(site_of_archives).get((host, text))
     assert (line and line.scope.subjects) == subjects
 
 
 def test_hook_of_a_later_version_is_compared_with_the_summary_of_old(cached_cluster):
     """The summary refers to the lines of OLD, so it must not be applied to the lines of NEW."""
     old = [
+        WITHOUT_SWITCH,
         append(interfaces("n3"), settings(NOTIFY)),
         archive("n3", {BOOT_SCRIPTS: "/etc/network/interfaces 8:\n"}),
     ]
@@ -195,7 +203,7 @@ def test_routing_rule_is_limited_to_its_sources(cached_cluster):
         "300:\tfrom all lookup 300\n"
     )
     collected = archive("n3", working_cards(3), {"ip rule show": RULES + rules})
-    lines = lines_by_text(cached_cluster.site([collected]))
+    lines = lines_by_text(cached_cluster.site([WITHOUT_SWITCH, collected]))
     assert [line.sources for line in lines.values()] == [(ip_network("10.0.20.0/24"),), (), ()]
 
 
@@ -210,13 +218,14 @@ def zoned_profile(node: str):
 
 
 @pytest.fixture(scope="module")
-def lines_of_profiles(cached_cluster):
+def site_of_profiles(cached_cluster):
     edits = [
+        WITHOUT_SWITCH,
         *map(zoned_profile, ("n1", "n2", "n3")),
         write("n2/etc/iptables/rules.v4", "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p icmp -j DROP\nCOMMIT\n"),
         write("n3/etc/firewalld/zones/internal.xml", '<zone target="ACCEPT">\n</zone>\n'),
     ]
-    return lines_by_text(cached_cluster.site(edits))
+    return cached_cluster.site(edits)
 
 
 @pytest.mark.parametrize(
@@ -228,8 +237,8 @@ def lines_of_profiles(cached_cluster):
         row("the zones do not explain other lines", "n3", "routing-rule1=priority 5 from all table 7", True),
     ],
 )
-def test_zone_is_ignored_unless_the_files_of_firewalld_are_known(lines_of_profiles, host, text, is_ignored):
-    assert ((host, text) in lines_of_profiles) is is_ignored
+def test_zone_is_ignored_unless_the_files_of_firewalld_are_known(site_of_profiles, host, text, is_ignored):
+    assert ((host, text) in lines_by_text(site_of_profiles)) is is_ignored
 
 
 @pytest.mark.parametrize(
@@ -239,9 +248,12 @@ def test_zone_is_ignored_unless_the_files_of_firewalld_are_known(lines_of_profil
         row("the first stanza", 4, "eno1"),
         row("the last line before the next stanza", 5, "eno1"),
         row("the last stanza", 8, "eno2"),
+        row("a hook for another interface precedes the line", 10, "eno2"),
     ],
 )
 def test_line_belongs_to_the_preceding_stanza(number, interface):
-    configuration = read(f"{OTHER_INCLUDE}\n{INTERFACES.format(3)}", "n3/interfaces")
+    configuration = read(
+        f"{OTHER_INCLUDE}\n{INTERFACES.format(3)}{settings(SHAPE_FIRST_CARD, TUNE)}", "n3/interfaces"
+    )
     (line,) = (line for line in configuration.coverage.lines if line.number == number)
     assert stanza_of(configuration, line) == interface

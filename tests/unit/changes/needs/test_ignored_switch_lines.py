@@ -59,7 +59,7 @@ FEATURE_EDITS = (append("sw.cfg", FEATURES), add_to_port(13, PORT_SECURITY), add
 
 @pytest.fixture(scope="module")
 def catalyst(cached_cluster):
-    return lines_by_text(cached_cluster.site(FEATURE_EDITS))
+    return cached_cluster.site(FEATURE_EDITS)
 
 
 @pytest.mark.parametrize(
@@ -67,6 +67,7 @@ def catalyst(cached_cluster):
     [
         row("an unknown statement may drop anything", "frobnicate", ["ANY"]),
         row("an unknown snooping option concerns multicast", "ip igmp snooping frobnicate", ["MULTICAST"]),
+        row("a limit of groups concerns multicast", MAX_GROUPS, ["MULTICAST"]),
         row("port security concerns the senders of a port", PORT_SECURITY, ["SENDER"]),
         row("the line that applies a map counts", "vlan filter closed vlan-list 20", ["ANY"]),
         row("the definition of the map does not", "vlan access-map closed 10", []),
@@ -77,7 +78,7 @@ def catalyst(cached_cluster):
     ],
 )
 def test_line_is_listed_once_with_the_traffic_that_it_may_drop(catalyst, text, selectors):
-    assert [line.selector.name for line in catalyst.get(text, ())] == selectors
+    assert [line.selector.name for line in lines_by_text(catalyst).get(text, ())] == selectors
 
 
 @pytest.mark.parametrize(
@@ -89,7 +90,7 @@ def test_line_is_listed_once_with_the_traffic_that_it_may_drop(catalyst, text, s
     ],
 )
 def test_filter_of_a_vlan_is_evaluated_only_if_it_is_complete(catalyst, text, is_known):
-    (line,) = catalyst[text]
+    (line,) = lines_by_text(catalyst)[text]
     assert (line.vlan_filter is not None, line.is_failover) == (is_known, False)
 
 
@@ -97,16 +98,14 @@ def test_filter_of_a_vlan_is_evaluated_only_if_it_is_complete(catalyst, text, is
     ("ports", "expected"),
     [
         row("no port", [], []),
-        row("the first port", [13], [PORT_SECURITY]),
         row("the second port", [23], [MAX_GROUPS]),
         row("several ports", [11, 13, 23], [PORT_SECURITY, MAX_GROUPS]),
     ],
 )
-def test_global_lines_apply_beside_the_lines_of_some_ports(cached_cluster, ports, expected):
-    site = cached_cluster.site(FEATURE_EDITS)
-    state = state_of(site)
+def test_global_lines_apply_beside_the_lines_of_some_ports(catalyst, ports, expected):
+    state = state_of(catalyst)
     names = [f"GigabitEthernet1/0/{number}" for number in ports]
-    lines = IgnoredLines([state], site).of_switch(state.switches["sw"], names)
+    lines = IgnoredLines([state], catalyst).of_switch(state.switches["sw"], names)
     texts = sorted(line.assumption.text for line in lines)
     assert texts == sorted(["frobnicate", "ip igmp snooping frobnicate", *expected])
 

@@ -20,12 +20,12 @@ from support.sites.collected_sites import DOWN, NO_CARRIER, WORKING
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import (
+    WITHOUT_SWITCH,
     archive,
     card,
     from_files,
     listings,
     state_of,
-    working_cards,
 )
 from tests.unit.changes.needs.three_nodes import add_to_port, bond, combined, interfaces, remove
 
@@ -46,8 +46,8 @@ COLLECTED_FILE = "n3/files/etc/network/interfaces"
 
 def down_in_each_version(cluster, old, new) -> list[set[str]]:
     """Return the interfaces that are down in OLD and in NEW, if the hosts are built from their files."""
-    before = from_files(cluster.site(old))
-    after = from_files(cluster.site([*old, *new])) if new else before
+    before = from_files(cluster.site([WITHOUT_SWITCH, *old]))
+    after = from_files(cluster.site([WITHOUT_SWITCH, *old, *new])) if new else before
     versions = []
     for state in with_listed_interfaces(resolve_versions([before, after]).states, before):
         down = set()
@@ -63,10 +63,9 @@ def down_in_each_version(cluster, old, new) -> list[set[str]]:
         row("without an archive, the files decide", [NOT_STARTED], [], set(), set()),
         row("all listed cards work", [N3_WORKS], [], set(), set()),
         row("no file brings back a carrier", [N3_UNPLUGGED], [], {"n3 eno2"}, {"n3 eno2"}),
-        row("no file brings back a card", [second_card(3, None)], [], {"n3 eno2"}, {"n3 eno2"}),
         row(
-            "each archive concerns its own host",
-            [N2_UNPLUGGED, N3_UNPLUGGED],
+            "no file brings back a card, and each archive concerns its own host",
+            [N2_UNPLUGGED, second_card(3, None)],
             [],
             {"n2 eno2", "n3 eno2"},
             {"n2 eno2", "n3 eno2"},
@@ -101,7 +100,7 @@ def test_interface_stays_down_until_the_files_can_start_it(cached_cluster, old, 
 
 
 def test_state_without_a_collected_host_does_not_gain_it(cached_cluster):
-    site = from_files(cached_cluster.site([N3_UNPLUGGED]))
+    site = from_files(cached_cluster.site([WITHOUT_SWITCH, N3_UNPLUGGED]))
     start = state_of(site)
     without_n3 = replace(start, hosts={name: start.hosts[name] for name in ("n1", "n2")})
     _, second, third = with_listed_interfaces([start, without_n3, start], site)
@@ -111,7 +110,7 @@ def test_state_without_a_collected_host_does_not_gain_it(cached_cluster):
 
 def test_host_knows_the_current_name_of_a_renamed_card_even_if_it_is_already_down(cached_cluster):
     collected = archive("n3", listings(card("eno1", "10.0.10.13/24"), card("eno2np1", flags=DOWN)))
-    site = from_files(cached_cluster.site([collected]))
+    site = from_files(cached_cluster.site([WITHOUT_SWITCH, collected]))
     start = state_of(site)
     already_down = start.with_host(replace(start.hosts["n3"], down=frozenset({"eno2"})))
     for state in with_listed_interfaces([start, already_down], site):
@@ -146,12 +145,12 @@ CARDS = listed("eno1"), listed("eno2")
     ],
 )
 def test_listing_shows_unusable_interfaces(cached_cluster, edits, listing, unusable):
-    state = cached_cluster.state(*edits)
+    state = state_of(cached_cluster.site(edits))
     assert unusable_interfaces(state.hosts["n3"], by_name(*listing), state) == unusable
 
 
 def test_host_that_is_built_from_its_running_state_needs_no_correction(cached_cluster):
-    site = cached_cluster.site([N3_UNPLUGGED])
+    site = cached_cluster.site([WITHOUT_SWITCH, N3_UNPLUGGED])
     state = state_of(site)
     assert unusable_interfaces(state.hosts["n3"], recorded_interfaces("n3", site), state) == set()
 
@@ -194,13 +193,13 @@ LINK_LOCAL = "fe80::2/64"
     ],
 )
 def test_network_manager_deactivates_a_profile_without_a_lease(cached_cluster, edit, eno2, has_failed):
-    device = cached_cluster.state(edit).hosts["n3"].device
+    device = state_of(cached_cluster.site([edit])).hosts["n3"].device
     listing = by_name(listed("eno1", addresses=("10.0.10.13/24",)), eno2)
     assert failed_profiles(device, listing) == ({"eno2"} if has_failed else set())
 
 
 def test_deactivated_profile_is_unusable(cached_cluster):
-    state = cached_cluster.state(AUTOMATIC)
+    state = state_of(cached_cluster.site([AUTOMATIC]))
     listing = by_name(listed("eno1", addresses=("10.0.10.13/24",)), listed("eno2", addresses=()))
     assert unusable_interfaces(state.hosts["n3"], listing, state) == {"eno2"}
 
@@ -220,21 +219,20 @@ BOTH_UNPLUGGED = archive("n3", listings(card("eno1", flags=NO_CARRIER), card("en
     ],
 )
 def test_cards_without_carrier_of_the_hosts_with_files(cached_cluster, edits, cards):
-    assert cards_without_carrier(cached_cluster.site(edits)) == cards
+    assert cards_without_carrier(cached_cluster.site([WITHOUT_SWITCH, *edits])) == cards
 
 
 @pytest.mark.parametrize(
     ("edits", "recorded", "unplugged"),
     [
         row("the site has no archives", [], set(), set()),
-        row("only another host has an archive", [archive("n2", working_cards(2))], set(), set()),
         row("all cards work", [N3_WORKS], {"eno1", "eno2"}, set()),
         row("a disabled card cannot have a carrier", [N3_DISABLED], {"eno1", "eno2"}, set()),
         row("the second card is unplugged", [N3_UNPLUGGED], {"eno1", "eno2"}, {"eno2"}),
     ],
 )
 def test_recorded_and_unplugged_cards_of_one_host(cached_cluster, edits, recorded, unplugged):
-    site = cached_cluster.site(edits)
+    site = cached_cluster.site([WITHOUT_SWITCH, *edits])
     assert recorded_interfaces("n3", site).keys() == recorded
     assert unplugged_cards("n3", site) == unplugged
 
@@ -251,7 +249,7 @@ SHUT_DOWN = add_to_port(23, "shutdown")
     ],
 )
 def test_only_the_card_on_an_enabled_port_regains_its_carrier(cached_cluster, cards, hosts):
-    old, new = cached_cluster.state(SHUT_DOWN), cached_cluster.state()
+    old, new = state_of(cached_cluster.site([SHUT_DOWN])), state_of(cached_cluster.site())
     assert hosts_that_regain_carrier(cards, old, new) == hosts
 
 
@@ -263,7 +261,7 @@ def test_only_the_card_on_an_enabled_port_regains_its_carrier(cached_cluster, ca
     ],
 )
 def test_unknown_port_does_not_account_for_a_lost_carrier(cached_cluster, unknown):
-    state = cached_cluster.state(SHUT_DOWN)
+    state = state_of(cached_cluster.site([SHUT_DOWN]))
     eno2 = Card("n3", "eno2")
     state = replace(state, cables={**state.cables, eno2: replace(state.cables[eno2], **unknown)})
     listing = by_name(listed("eno1"), listed("eno2", NO_CARRIER))

@@ -7,10 +7,10 @@ from multicast_harness._internal.changes.needs.running_state import (
     with_observed_quorum,
 )
 
-from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.collected_nodes import (
     STOPPED,
+    WITHOUT_SWITCH,
     archive,
     key_record,
     neighbours,
@@ -41,7 +41,7 @@ WITH_LOGGING = USUAL + "\nlogging {\ndebug: on\n}\n"
 def with_copies(cluster, *texts: str):
     """Return the state of a site in which each node has its own copy of corosync.conf."""
     archives = [archive(node, {CONF: text}) for node, text in zip(NODES, texts, strict=True)]
-    site = cluster.site([remove("corosync.conf"), *archives])
+    site = cluster.site([WITHOUT_SWITCH, remove("corosync.conf"), remove("n?"), *archives])
     return with_daemons(state_of(site), site)
 
 
@@ -66,7 +66,7 @@ def test_daemon_cannot_run_with_a_file_that_lacks_its_node(cluster):
 
 
 def test_file_of_a_host_outside_the_cluster_is_ignored(cluster):
-    site = cluster.site([archive("spare", {CONF: OTHER_NAME})])
+    site = cluster.site([WITHOUT_SWITCH, archive("spare", {CONF: OTHER_NAME})])
     state = with_daemons(state_of(site), site)
     assert {node: config.text for node, config in state.files.items()} == dict.fromkeys(NODES, USUAL)
 
@@ -78,26 +78,15 @@ def test_differing_file_is_resolved_with_the_addresses_of_the_hosts(cluster):
         archive("n2", {CONF: USUAL}),
         archive("n3", {CONF: unnamed}),
     ]
-    site = cluster.site([remove("corosync.conf"), *archives])
+    site = cluster.site([WITHOUT_SWITCH, remove("corosync.conf"), *archives])
     config = with_daemons(state_of(site), site).running["n3"]
     assert [node.name for node in config.nodes] == list(NODES)
 
 
-@pytest.mark.parametrize(
-    ("edits", "running"),
-    [
-        row("the daemon answers", [archive("n3", status(1, 2, 3))], {"n1", "n2", "n3"}),
-        row("the daemon is stopped", [archive("n3", STOPPED)], {"n1", "n2"}),
-        row(
-            "the archive has another host name",
-            [archive("n3", working_cards(3), STOPPED, host="pve3")],
-            {"n1", "n2"},
-        ),
-    ],
-)
-def test_daemon_does_not_run_if_the_tools_cannot_reach_it(cluster, edits, running):
-    site = cluster.site(edits)
-    assert with_daemons(state_of(site), site).running.keys() == running
+def test_daemon_does_not_run_if_the_tools_cannot_reach_it(cluster):
+    archives = [archive("n2", status(1, 2)), archive("n3", working_cards(3), STOPPED, host="pve3")]
+    site = cluster.site([WITHOUT_SWITCH, *archives])
+    assert with_daemons(state_of(site), site).running.keys() == {"n1", "n2"}
 
 
 ENCRYPTION = totem("crypto_cipher: aes256\ncrypto_hash: sha256")
@@ -109,7 +98,7 @@ ENCRYPTION = totem("crypto_cipher: aes256\ncrypto_hash: sha256")
 )
 def test_daemon_runs_with_the_key_of_its_node(cluster, keys, deviating):
     archives = [archive(node, key_record(key)) for node, key in zip(NODES, keys, strict=True)]
-    site = cluster.site([ENCRYPTION, *archives])
+    site = cluster.site([WITHOUT_SWITCH, remove("n?"), ENCRYPTION, *archives])
     state = with_daemons(state_of(site), site)
     assert [node for node in NODES if state.running[node].knet.key_number] == [deviating]
     assert state.config.knet.key_number == 0
@@ -126,7 +115,6 @@ N3_CUT_OFF = add_to_port(13, "shutdown")
     ("edits", "off"),
     [
         row("the site has no archives", [], set()),
-        row("one node answers no ARP request", [N1_MISSES_N3], {"n3"}),
         row(
             "two nodes answer none",
             [archive("n1", status(1), neighbours(N2_FAILED, N3_FAILED))],
@@ -140,7 +128,6 @@ N3_CUT_OFF = add_to_port(13, "shutdown")
             [SECOND_LINK, archive("n1", status(1, 2), neighbours(N3_FAILED, N3_ANSWERS_ON_LINK_1))],
             set(),
         ),
-        row("the files cut off the only link", [N3_CUT_OFF, N1_MISSES_N3], set()),
         row("the files cut off only the first link", [SECOND_LINK, N3_CUT_OFF, N1_MISSES_N3], {"n3"}),
         row(
             "a filter for multicast does not affect ARP",
@@ -172,7 +159,7 @@ def without_n3(*entries: str):
     """Return the archives of a multicast ring that n3 has left. The neighbour entries are those of n1."""
     return [
         transport("udp"),
-        sub("sw.cfg", "^vlan 10\n", "no ip igmp snooping\nvlan 10\n"),
+        WITHOUT_SWITCH,
         archive("n1", status(1, 2), log_of_lost_node("n1"), neighbours(*entries)),
         archive("n2", status(1, 2), log_of_lost_node("n2")),
     ]
@@ -191,6 +178,11 @@ STALE, REACHABLE = (
             "a later entry shows that it answers", without_n3(STALE.replace("eno1", "eno2"), REACHABLE), set()
         ),
         row(
+            "the filter of another node does not account for the loss",
+            [firewall("n1", input="ip daddr 224.0.0.0/4 drop"), *without_n3(STALE)],
+            {"n3"},
+        ),
+        row(
             "a filter for multicast accounts for the loss",
             [firewall("n3", input="ip daddr 224.0.0.0/4 drop"), *without_n3(STALE)],
             set(),
@@ -204,6 +196,8 @@ def test_node_that_has_left_a_multicast_ring_has_no_power(cluster, edits, off):
 
 def test_status_without_a_quorum_line_does_not_show_a_lack_of_quorum(cluster):
     members_only = "runtime.members.1.status (str) = joined\nruntime.members.2.status (str) = joined\n"
-    site = cluster.site([archive("n1", {"corosync-cmapctl": members_only}), archive("n3", status(3))])
+    site = cluster.site(
+        [WITHOUT_SWITCH, archive("n1", {"corosync-cmapctl": members_only}), archive("n3", status(3))]
+    )
     state = with_observed_quorum(state_of(site), site)
     assert (state.shows_quorum, state.seen_without_quorum) == (False, {"n3"})

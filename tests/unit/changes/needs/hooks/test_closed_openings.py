@@ -10,12 +10,12 @@ from multicast_harness._internal.ingest.live_commands import LIVE_FIREWALL
 
 from support.sites.editing import append, sub, write
 from support.tables import row
-from tests.unit.changes.needs.collected_nodes import archive
+from tests.unit.changes.needs.collected_nodes import WITHOUT_SWITCH, archive
 from tests.unit.changes.needs.three_nodes import combined, firewall, interfaces, remove
 
 RULE_FILE, LISTING = "/etc/iptables/rules.v4", "iptables-save -c"
 DROP, TELNET = "-A INPUT -p udp -j DROP", "-A INPUT -p tcp --dport 23 -j DROP"
-WITHOUT_SWITCH = remove("sw.cfg")
+ONLY_N3 = combined(WITHOUT_SWITCH, remove("n[12]"))
 
 
 def rules(*lines: str) -> str:
@@ -35,7 +35,7 @@ def live_rules(*commands: str, node: str = "n3"):
 
 def cited(cluster, old, new) -> set[str]:
     """Return the base name and the number of each line that may recreate a fault."""
-    old = [WITHOUT_SWITCH, *old]
+    old = [ONLY_N3, *old]
     sites = apply_edits(cluster.site(old), cluster.site([*old, *new]))
     faults = returning_faults(*resolve_versions(sites).states, sites, traced_routes)
     return {f"{fault.file.rpartition('/')[2]}:{fault.line}" for fault in faults}
@@ -55,6 +55,8 @@ SCRIPTS = {
     )
 }
 RC_LOCAL = "boot-scripts.txt:4"
+DROPPING_HOOK, UNSAVED = hooks(f"iptables {DROP}"), archive("n3", UNSAVED_DROP, SCRIPTS)
+FROM_N1, FROM_N2 = (f"-A INPUT -s 10.0.10.1{number}/32 -p udp -j DROP" for number in (1, 2))
 
 
 @pytest.mark.parametrize(
@@ -62,35 +64,70 @@ RC_LOCAL = "boot-scripts.txt:4"
     [
         row(
             "the live rule is lost at boot, and the hook remains",
-            [hooks(f"iptables {DROP}"), archive("n3", UNSAVED_DROP, SCRIPTS)],
+            [DROPPING_HOOK, UNSAVED],
             [ACCEPT_UDP],
             {"interfaces:8"},
         ),
         row(
             "the saved rule precedes that of the hook",
-            [hooks(f"iptables {DROP}"), archive("n3", UNSAVED_DROP, SCRIPTS)],
+            [DROPPING_HOOK, UNSAVED],
             [ACCEPT_UDP, SAVED_ACCEPT],
             set(),
         ),
         row(
             "no file contains the rule, so a local script may",
-            [archive("n3", UNSAVED_DROP, SCRIPTS)],
+            [UNSAVED],
             [ACCEPT_UDP, SAVED_ACCEPT],
             {RC_LOCAL},
         ),
         row("the rule file explains the fault", [archive("n3", SAVED_DROP, SCRIPTS)], [REMOVED_DROP], set()),
         row(
+            "the rule file explains only the first of two rules",
+            [archive("n3", {LISTING: rules(FROM_N1, FROM_N2), RULE_FILE: rules(FROM_N1)}, SCRIPTS)],
+            [ACCEPT_UDP],
+            {RC_LOCAL},
+        ),
+        row(
+            "each hook blocks another node",
+            [hooks(f"iptables {FROM_N1}", f"iptables {FROM_N2}"), UNSAVED],
+            [ACCEPT_UDP],
+            {"interfaces:8", "interfaces:9"},
+        ),
+        row(
+            "without an archive, the hook follows the rules of the file",
+            [DROPPING_HOOK, write(f"n3{RULE_FILE}", rules(DROP))],
+            [write(f"n3{RULE_FILE}", rules("-A INPUT -p udp -j ACCEPT"))],
+            set(),
+        ),
+        row(
+            "the hook precedes the shared rules of Proxmox VE",
+            [
+                hooks("iptables -I INPUT -p udp -j DROP"),
+                archive("n3"),
+                write("cluster.fw", "[OPTIONS]\nenable: 1\n[RULES]\nIN DROP -p udp\n"),
+            ],
+            [sub("cluster.fw", "DROP", "ACCEPT")],
+            {"interfaces:8"},
+        ),
+        row(
+            "the host loses its last rule",
+            [DROPPING_HOOK, archive("n3", {RULE_FILE: rules(DROP)})],
+            [remove(f"n3/files{RULE_FILE}"), sub("n3/manifest.json", r'"items": .*', '"items": []}')],
+            {"interfaces:8"},
+        ),
+        row(
             "the change opens nothing",
-            [archive("n3", UNSAVED_DROP, SCRIPTS)],
+            [UNSAVED],
             [live_rules("iptables -I INPUT -p tcp --dport 23 -j ACCEPT")],
             set(),
         ),
     ],
 )
-def test_rule_may_return_from_a_hook_or_a_script(cluster, old, new, lines):
-    assert cited(cluster, old, new) == lines
+def test_rule_may_return_from_a_hook_or_a_script(cached_cluster, old, new, lines):
+    assert cited(cached_cluster, old, new) == lines
 
 
+IPV6_RULES = {"ip6tables-save -c": rules(TELNET)}
 LOADERS = hooks(
     f"iptables-restore < {RULE_FILE}",
     "ip6tables-restore < /root/rules.v6",
@@ -112,7 +149,7 @@ LOADERS = hooks(
     ],
 )
 def test_hook_may_load_an_uncollected_rule_file(cluster, collected, new, lines):
-    assert cited(cluster, [LOADERS, archive("n3", collected)], new) == lines
+    assert cited(cluster, [LOADERS, archive("n3", collected, IPV6_RULES)], new) == lines
 
 
 def test_rule_files_of_another_host_do_not_explain_the_fault(cluster):
@@ -149,6 +186,7 @@ BANS = rules(
     "-A f2b-sshd -s 10.0.10.12/32 -j REJECT",
 )
 RAW_TABLE = "*raw\n:PREROUTING ACCEPT [0:0]\n-A PREROUTING -p udp --dport 53 -j CT --notrack\nCOMMIT\n"
+BANNED = archive("n3", {LISTING: RAW_TABLE + BANS})
 
 
 @pytest.mark.parametrize(
@@ -164,9 +202,6 @@ def test_fail2ban_may_restore_the_ban_of_a_node(cached_cluster, match, numbers):
     assert lines == {f"iptables-save_-c:{number}" for number in numbers}
 
 
-BANNED = archive("n3", {LISTING: RAW_TABLE + BANS})
-
-
 def nft_table(name: str, rule: str = "") -> str:
     return f"table inet {name} {{\n\tchain input {{\n\t\ttype filter hook input priority 0;\n{rule}\t}}\n}}\n"
 
@@ -174,15 +209,17 @@ def nft_table(name: str, rule: str = "") -> str:
 NFT_DROP = "\t\tudp dport 5405 drop\n"
 MAIN_FILE, INCLUDED_FILE = "/etc/nftables.conf", "/etc/nftables.d/site.nft"
 NFT_FILES = {
-    "nft list ruleset": nft_table("filter", NFT_DROP) + nft_table("site", NFT_DROP),
+    "nft list ruleset": nft_table("filter", NFT_DROP) + nft_table("site", NFT_DROP) + nft_table("other"),
     LISTING: rules(TELNET),
     MAIN_FILE: 'flush ruleset\ninclude "/etc/nftables.d/*.nft"\n' + nft_table("filter", NFT_DROP),
     "/etc/nftables.d/empty.nft": "define office = 192.0.2.0/24\n",
     INCLUDED_FILE: nft_table("site", NFT_DROP),
 }
-NFT_ARCHIVES = combined(archive("n2", NFT_FILES), archive("n3", NFT_FILES))
-OPEN_MAIN, OPEN_INCLUDED = (
-    f"nft insert rule inet {name} input udp dport 5405 accept" for name in ("filter", "site")
+NFT_ARCHIVES = combined(
+    archive("n2", {"nft list ruleset": nft_table("filter", NFT_DROP)}), archive("n3", NFT_FILES)
+)
+OPEN_MAIN, OPEN_INCLUDED, OPEN_OTHER = (
+    f"nft insert rule inet {name} input udp dport 5405 accept" for name in ("filter", "site", "other")
 )
 SAVED_INCLUDE = sub(f"n3/files{INCLUDED_FILE}", r"^\t\tudp", r"\t\tudp dport 5405 accept\n\g<0>")
 
@@ -190,15 +227,19 @@ SAVED_INCLUDE = sub(f"n3/files{INCLUDED_FILE}", r"^\t\tudp", r"\t\tudp dport 540
 @pytest.mark.parametrize(
     ("new", "is_cited"),
     [
-        row("the main file defines the chain", [live_rules(OPEN_MAIN)], False),
         row("an included file defines the second chain", [live_rules(OPEN_MAIN, OPEN_INCLUDED)], True),
         row("the fix edits that file", [live_rules(OPEN_MAIN, OPEN_INCLUDED), SAVED_INCLUDE], False),
+        row(
+            "no collected file defines a third chain",
+            [live_rules(OPEN_INCLUDED, OPEN_OTHER), SAVED_INCLUDE],
+            True,
+        ),
         row("the rule is not for nft", [live_rules("iptables -I INPUT -p udp -j ACCEPT")], False),
         row("two nodes have live rules", [live_rules(OPEN_MAIN, node="n2"), live_rules(OPEN_INCLUDED)], True),
     ],
 )
 def test_included_file_may_define_the_chain_of_a_live_rule(cached_cluster, new, is_cited):
-    old = [WITHOUT_SWITCH, NFT_ARCHIVES]
+    old = [ONLY_N3, NFT_ARCHIVES]
     sites = apply_edits(cached_cluster.site(old), cached_cluster.site([*old, *new]))
     faults = returning_faults(*resolve_versions(sites).states, sites, traced_routes)
     places = [(fault.file.endswith(f"n3/files{MAIN_FILE}"), fault.line) for fault in faults]

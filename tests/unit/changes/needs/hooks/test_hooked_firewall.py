@@ -72,6 +72,7 @@ NFT_DROP = "add rule inet filter input udp dport 5405 drop"
         row("a hook flushes the exception", ONLY_UDP, [FLUSH], [1]),
         row("another table drops what the first one accepts", ONLY_UDP, [*NFT_CHAIN, f"nft {NFT_DROP}"], [3]),
         row("nft prints the handle of its rule", [], [*NFT_CHAIN, f"nft --echo --handle {NFT_DROP}"], [3]),
+        row("an earlier chain accepts the packet", ["-t raw -A PREROUTING -p udp -j ACCEPT"], [DROP], [1]),
         row("a rule for IPv6", [], ["ip6tables -A INPUT -p udp -j DROP"], []),
         row("a hook that is not a firewall command", [], ["ip link set eno1 promisc on", DROP], [2]),
         row(

@@ -2,11 +2,17 @@
 
 import pytest
 from multicast_harness._internal.changes.needs.crossings import traced_routes
-from multicast_harness._internal.changes.needs.hooks.firewalls import opened_packets
+from multicast_harness._internal.changes.needs.hooks.firewalls import (
+    HookedFirewall,
+    loaded_rules,
+    opened_packets,
+)
+from multicast_harness._internal.changes.needs.versions import resolve_versions
 from multicast_harness._internal.net.protocols.firewall.packet import IGMP, TCP, UDP
 
-from support.sites.editing import append, write
+from support.sites.editing import write
 from support.tables import row
+from tests.unit.changes.needs.collected_nodes import WITHOUT_SWITCH
 from tests.unit.changes.needs.three_nodes import SECOND_LINK, firewall, interfaces, remove, transport
 
 PROTOCOLS = {IGMP: "igmp", TCP: "tcp", UDP: "udp"}
@@ -22,8 +28,8 @@ def describe(flow) -> str:
 
 def opened(cluster, old, new, host: str = "n3") -> set[str]:
     """Describe the opened packets. NEW is ``new``, and does not inherit the edits of OLD."""
-    before, after = cluster.assess(cluster.site(old), cluster.site(new))
-    return set(map(describe, opened_packets(before.state, after.state, host, traced_routes)))
+    sites = [cluster.site([WITHOUT_SWITCH, *edits]) for edits in (old, new)]
+    return set(map(describe, opened_packets(*resolve_versions(sites).states, host, traced_routes)))
 
 
 DROPS_UDP = firewall("n3", input="meta l4proto udp drop")
@@ -55,13 +61,26 @@ def test_packet_has_the_interface_of_its_own_host(cached_cluster):
     assert opened(cached_cluster, [renamed, DROPS_N1], [renamed]) == {FROM_N1}
 
 
-def test_opened_packet_has_the_title_of_its_need(cached_cluster):
+def test_opened_packet_has_the_title_of_its_need_and_the_addresses_of_its_host(cached_cluster):
     old, new = cached_cluster.versions(
         [SECOND_LINK, firewall("n3", input='iifname "eno2" meta l4proto udp drop')],
         [remove("n3/etc/nftables.conf")],
     ).states
     titles = {need.name: need.title for need, _, _ in traced_routes(new)}
-    assert set(opened_packets(old, new, "n3", traced_routes).values()) == {titles["link1"]}
+    packets = opened_packets(old, new, "n3", traced_routes)
+    assert set(packets.values()) == {titles["link1"]}
+    assert {tuple(map(str, flow.own)) for flow in packets} == {("10.0.10.13/24", "10.0.20.13/24")}
+
+
+def test_loaded_rules_contain_the_tables_of_all_tools(cached_cluster):
+    rule = "-A INPUT -s 10.0.10.12 -p udp -j DROP"
+    iptables = write("n3/etc/iptables/rules.v4", f"*filter\n:INPUT ACCEPT [0:0]\n{rule}\nCOMMIT\n")
+    sites = [cached_cluster.site([WITHOUT_SWITCH, *edits]) for edits in ([DROPS_N1, iptables], [])]
+    old, new = resolve_versions(sites).states
+    flows = opened_packets(old, new, "n3", traced_routes)
+    before, after = (HookedFirewall(loaded_rules(state.firewall("n3"))) for state in (old, new))
+    results = {describe(flow): (before.passes(flow), after.passes(flow)) for flow in flows}
+    assert results == {FROM_N1: (False, True), FROM_N2: (False, True)}
 
 
 DROPS_IGMP = firewall("n3", input="ip protocol igmp drop")
@@ -101,8 +120,9 @@ def drops_forwarded(host: str, sender: str = "10.0.10.11"):
 
 
 ONE_UPLINK = write(interfaces("n3"), bridge("vmbr0", "eno1", "10.0.10.13/24"))
-TWO_UPLINKS = write(interfaces("n3"), bridge("vmbr0", "eno1 eno2", "10.0.10.13/24"))
-OTHER_ADDRESS = append(interfaces("n3"), "auto eno3\niface eno3 inet static\n address 10.0.30.13/24\n")
+TWO_UPLINKS = write(
+    interfaces("n3"), bridge("vmbr0", "eno3", "10.0.30.13/24") + bridge("vmbr1", "eno1 eno2", "10.0.10.13/24")
+)
 HYPERVISOR = write(interfaces("hv"), bridge("br0", "eno1", "10.0.10.50/24") + bridge("br1", "eno2"))
 N3_FORWARDS, HV_FORWARDS = drops_forwarded("n3"), drops_forwarded("hv")
 N1_TO_N2 = "udp 10.0.10.11 > 10.0.10.12"
@@ -112,7 +132,7 @@ N1_TO_N2 = "udp 10.0.10.11 > 10.0.10.12"
     ("host", "network", "old", "new", "bridges"),
     [
         row("a node with one uplink forwards nothing", "n3", [ONE_UPLINK], [N3_FORWARDS], [], []),
-        row("a bridge joins two uplinks", "n3", [TWO_UPLINKS, OTHER_ADDRESS], [N3_FORWARDS], [], ["vmbr0"]),
+        row("a bridge joins two uplinks", "n3", [TWO_UPLINKS], [N3_FORWARDS], [], ["vmbr0", "vmbr1"]),
         row("a hypervisor may use any bridge", "hv", [HYPERVISOR], [HV_FORWARDS], [], ["br0", "br1"]),
         row(
             "the hypervisor still drops the packet",

@@ -55,9 +55,12 @@ STRICT, LOOSE = (f"sysctl -w net.ipv4.conf.eno1.rp_filter={value}" for value in 
             ["interfaces:1"],
         ),
         row(
-            "a later hook only flushes the cache",
-            [STRICT, "ip route flush cache"],
-            [LOOSE],
+            "a flush keeps a permanent neighbour entry",
+            [
+                "ip neigh add 10.0.10.11 dev eno1 lladdr 02:00:00:00:99:01",
+                "ip neigh flush 10.0.10.11 dev eno1",
+            ],
+            ["ip neigh del 10.0.10.11 dev eno1"],
             ["interfaces:1"],
         ),
         row(

@@ -54,6 +54,13 @@ DECIDED_BY_RACE = "membership 1, peers 12, peers 13, peers 24, quorum 3"
             "-link 23/1",
             "",
         ),
+        row(
+            "only the second of two entries has an effect",
+            ["ip neigh del 10.0.20.11 dev eno2", WRONG_ENTRY],
+            "-link 23/1",
+            "-link 23/1",
+            DECIDED_BY_RACE,
+        ),
         row("the entry concerns another link", [WRONG_ENTRY], "-link 23/0", "-link 23/0", ""),
         row("the evidence shows a working link", [WRONG_ENTRY], "link 23/1", "-link 23/1", ""),
         row("the evidence does not show the link", [WRONG_ENTRY], "", "-link 23/1", ""),

@@ -75,7 +75,7 @@ def assess(cached_cluster):
 
     @cache
     def assess(*edits) -> Assessment:
-        state = cached_cluster.state(*edits)
+        state = state_of(cached_cluster.site(edits))
         return Assessment(replace(state, setting=replace(state.setting, simulates_snooping=False)))
 
     return assess
@@ -172,6 +172,7 @@ def lab(rings: str, **fields) -> Symptom:
         row("a working ring receives multicast from n2", [UDP], lab("123"), "-multicast 23", False),
         row("a working multicast ring", [UDP, DROPS_GROUP], lab("123"), "ring", True),
         row("a split ring shows nothing about multicast", [], lab("12 3"), "-ring, -multicast 13", True),
+        row("the memberships of a kronosnet lab count", [], lab("12 3"), "-ring, peers 13", False),
         row("a stopped daemon breaks any ring", [UDP], lab("12", stopped=("n3",)), "-ring", False),
         row("only the lab splits the multicast ring", [UDP], lab("12 3"), "ring", False),
         row("a race decides the membership of each end", [N3_DROPS_N1], lab("12 3"), "-membership 1", True),
@@ -213,6 +214,11 @@ def test_lab_must_agree_even_on_a_failure_that_tracking_cannot_explain(assess, c
 def test_mismatch_names_the_next_step(assess, compare, edits, observed, advice):
     (mismatch,) = compare(assess(*edits), observed)
     assert advice in mismatch.reason
+
+
+def test_mismatch_does_not_offer_to_ignore_a_link_if_a_membership_differs_too(assess, compare):
+    (mismatch,) = compare(assess(SECOND_LINK), "-link 13/1, -peers 13")
+    assert "--ignore-need" not in mismatch.reason
 
 
 def test_mismatch_recommends_a_rehearsal_if_a_daemon_is_stopped(cached_cluster):

@@ -7,7 +7,7 @@ from multicast_harness._internal.changes.needs.start_state.unread_addresses impo
 
 from support.sites.editing import write
 from support.tables import row
-from tests.unit.changes.needs.three_nodes import NODES
+from tests.unit.changes.needs.three_nodes import INTERFACES, NODES, interfaces
 
 CEPH = write(
     "ceph.conf",
@@ -22,7 +22,8 @@ def frr(host: str, address: str):
     return write(f"{host}/etc/frr/frr.conf", f"hostname {host}\ninterface lo\n ip address {address}/32\n")
 
 
-ROUTED = [frr("n2", "10.0.50.2"), frr("n3", "10.0.50.3"), frr("router", "10.0.50.254")]
+ROUTER = write(interfaces("router"), INTERFACES.format(9))
+ROUTED = [frr("n2", "10.0.50.2"), frr("n3", "10.0.50.3"), frr("router", "10.0.50.254"), ROUTER]
 MONITORS = {"10.0.50.1": "n1 ceph.conf", "10.0.50.2": "n2 ceph.conf"}
 
 
