@@ -63,12 +63,6 @@ FROM_N1, FROM_N2 = (f"-A INPUT -s 10.0.10.1{number}/32 -p udp -j DROP" for numbe
     ("old", "new", "lines"),
     [
         row(
-            "the live rule is lost at boot, and the hook remains",
-            [DROPPING_HOOK, UNSAVED],
-            [ACCEPT_UDP],
-            {"interfaces:8"},
-        ),
-        row(
             "the saved rule precedes that of the hook",
             [DROPPING_HOOK, UNSAVED],
             [ACCEPT_UDP, SAVED_ACCEPT],
@@ -88,7 +82,7 @@ FROM_N1, FROM_N2 = (f"-A INPUT -s 10.0.10.1{number}/32 -p udp -j DROP" for numbe
             {RC_LOCAL},
         ),
         row(
-            "each hook blocks another node",
+            "the live rule is lost at boot, and each hook blocks another node",
             [hooks(f"iptables {FROM_N1}", f"iptables {FROM_N2}"), UNSAVED],
             [ACCEPT_UDP],
             {"interfaces:8", "interfaces:9"},

@@ -12,7 +12,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import IGMP, TCP,
 
 from support.sites.editing import write
 from support.tables import row
-from tests.unit.changes.needs.collected_nodes import WITHOUT_SWITCH
+from tests.unit.changes.needs.collected_nodes import WITHOUT_SWITCH, archive
 from tests.unit.changes.needs.three_nodes import SECOND_LINK, firewall, interfaces, remove, transport
 
 PROTOCOLS = {IGMP: "igmp", TCP: "tcp", UDP: "udp"}
@@ -36,6 +36,14 @@ DROPS_UDP = firewall("n3", input="meta l4proto udp drop")
 DROPS_N1 = firewall("n3", input="ip saddr 10.0.10.11 meta l4proto udp drop")
 MAY_DROP_N1 = firewall("n3", input="ip saddr 10.0.10.11 meta l4proto udp meta cpu 1 drop")
 DROPS_OUTGOING = firewall("n3", output="ip daddr 10.0.10.11 meta l4proto udp drop")
+SET_RULE = "-A INPUT -m set --match-set banned src -j DROP"
+DROPS_SET = archive(
+    "n3",
+    {
+        "iptables-save -c": f"*filter\n:INPUT ACCEPT [0:0]\n{SET_RULE}\nCOMMIT\n",
+        "ipset save": "create banned hash:ip family inet\nadd banned 10.0.10.11\n",
+    },
+)
 FROM_N1, FROM_N2 = (f"in eno1 udp 10.0.10.1{number} > 10.0.10.13" for number in (1, 2))
 
 
@@ -46,6 +54,7 @@ FROM_N1, FROM_N2 = (f"in eno1 udp 10.0.10.1{number} > 10.0.10.13" for number in 
         row("the firewall is unchanged", [DROPS_N1], [DROPS_N1], set()),
         row("the firewall is removed", [DROPS_UDP], [], {FROM_N1, FROM_N2}),
         row("one peer remains blocked", [DROPS_UDP], [DROPS_N1], {FROM_N2}),
+        row("an IP set contains that peer", [DROPS_UDP], [DROPS_SET], {FROM_N2}),
         row("one peer may remain blocked", [DROPS_UDP], [MAY_DROP_N1], {FROM_N2}),
         row("the old rule may have matched", [MAY_DROP_N1], [], {FROM_N1}),
         row("the change only closes the firewall", [DROPS_N1], [DROPS_UDP], set()),
