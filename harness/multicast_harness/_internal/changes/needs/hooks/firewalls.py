@@ -97,7 +97,7 @@ class HookedFirewall:
             # A flush removes the rules that accept as well as those that drop, so either case may be worse.
             rulesets.append(self._load(count, skips_flushes=True)[0])
         context = FlowContext(own=flow.own, is_bridged=flow.is_bridged)
-        results = set()
+        results: set[bool | None] = set()
         for ruleset in rulesets:
             try:
                 chains = chain_results(ruleset, flow.packet, flow.direction, context)
