@@ -186,3 +186,15 @@ def test_each_packet_has_its_own_hook_and_need():
 def test_bridged_packet_crosses_other_chains(chain, is_bridged, passes):
     firewall = hooked([], [f"iptables -A {chain} -j DROP"])
     assert firewall.passes(COROSYNC._replace(is_bridged=is_bridged)) is passes
+
+
+@pytest.mark.parametrize(
+    ("hook", "lines"),
+    [
+        ("iptables -A INPUT -p udp -j $ACTION", [1]),
+        ("iptables -P INPUT $POLICY", [1]),
+        ("iptables -D INPUT -p udp -j $ACTION", []),
+    ],
+)
+def test_target_in_a_variable_may_drop_packets(hook, lines):
+    assert cited_lines(hooked([], [hook])) == lines

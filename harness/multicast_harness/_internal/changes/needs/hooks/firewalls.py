@@ -126,7 +126,8 @@ def _hook_calls(hook: StartupCommand) -> list[FirewallCommand]:
         return []
     if not hook.line.is_certain and _opens_firewall(command):
         return []
-    if command.drops and command.has_variable and command.chain is not None:
+    may_drop = command.drops or ("$" in command.target and command.verb is not Verb.DELETE)
+    if may_drop and command.has_variable and command.chain is not None:
         # The rule may match any packet.
         insertion, _ = command.chain.insert_rule("drop" if command.chain.tool == "nft" else "-j DROP")
         command = replace(command, argv=insertion.argv)
