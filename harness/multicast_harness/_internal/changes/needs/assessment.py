@@ -176,8 +176,14 @@ class Assessment:
         links = self._link_outcomes()
         connected_pairs = []
         for first, second in combinations(self.state.running, 2):
-            links_of_pair = links.get(frozenset((first, second)), {})
-            if not self._mismatch(first, second) and self._is_connected(first, links_of_pair):
+            if self._mismatch(first, second):
+                continue
+            if links_of_pair := links.get(frozenset((first, second))):
+                is_connected = self._is_connected(first, links_of_pair)
+            else:
+                # Nothing can be traced if an address is unresolved, and an unknown link counts as working.
+                is_connected = self._has_unresolved_link(first, second)
+            if is_connected:
                 connected_pairs.append((first, second))
         previous = None if self.state.previous is None else _MEMBERSHIPS[self.state.previous]
         return derive_membership(self.state, connected_pairs, self.nodes_with_device(), previous)
@@ -215,11 +221,16 @@ class Assessment:
                 return f"the node list of {node} lacks {peer}"
         return ""
 
+    def _has_unresolved_link(self, first: str, second: str) -> bool:
+        """Return whether the input does not resolve an address on a link between two running nodes."""
+        running = {node: self.state.running[node] for node in (first, second)}
+        for need in corosync_needs(replace(self.state, running=running)):
+            if need.kind is NeedKind.LINK and _has_unknown_fault(need):
+                return True
+        return False
+
     def _is_connected(self, node: str, links: Mapping[int, Sequence[ConnectionOutcome]]) -> bool:
         """Return whether a node exchanges messages with a peer, given the outcomes of each of their links."""
-        if not links:
-            # Nothing can be traced if an address is unresolved, and an unknown link counts as working.
-            return any(_has_unknown_fault(need) for need in self._corosync)
         config = self.state.running[node]
         data_mtu = _data_mtu(links)
         for number in _by_preference(links, config):
