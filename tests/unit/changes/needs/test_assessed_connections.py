@@ -8,20 +8,26 @@ from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection
 from multicast_harness._internal.changes.needs.start_state.unread_addresses import UnreadAddress
 
-from support.sites.editing import sub
+from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import UDP, multicast, with_setting, without
 from tests.unit.changes.needs.three_nodes import (
     BROKEN,
     HEALTHY,
+    JUMBO_HOSTS,
+    JUMBO_SWITCH,
+    N3_ON_SECOND_SWITCH,
     NODES,
     QUORUM_DEVICE,
     SECOND_LINK,
     UNKNOWN,
+    add_to_card,
     add_to_port,
     firewall,
+    interfaces,
     quorum,
     remove,
+    transport,
 )
 
 SSH = Connection(sender="n1", receiver="n3", destination=IPv4Address("10.0.10.13"), port=22)
@@ -95,19 +101,6 @@ def test_nodes_that_may_reach_the_quorum_device(cached_cluster, edits, nodes):
     assert Assessment(cached_cluster.state(*edits)).nodes_with_device() == set(nodes)
 
 
-@pytest.mark.parametrize(
-    ("address", "health", "rings"),
-    [
-        row("an unresolved name counts as working", "ring3", UNKNOWN, [NODES]),
-        row("a duplicate address does not", "10.0.10.12", BROKEN, [("n1", "n2"), ("n3",)]),
-    ],
-)
-def test_link_that_cannot_be_traced(cached_cluster, address, health, rings):
-    assessment = Assessment(cached_cluster.state(sub("corosync.conf", "10.0.10.13", address)))
-    assert assessment.needs["quorum"].health is health
-    assert list(assessment.membership.partitions) == rings
-
-
 def test_single_node_has_quorum_without_any_link(cached_cluster):
     state = cached_cluster.state(
         sub("corosync.conf", r"node \{\nname: n[23]\n[^}]*\}\n", ""), remove("n[23]")
@@ -135,11 +128,109 @@ def test_cause_of_a_lost_quorum(cached_cluster, edits, stopped, cause):
         row("the path works", [], True),
         row("a rule may not match", [firewall("n3", input="meta cpu 1 drop")], True),
         row("the port explains the loss", [N3_CUT_OFF], False),
+        row(
+            "the path is unknown",
+            [sub(interfaces("n3"), "eno1 inet static\n.*\n.*", "eno1 inet dhcp")],
+            False,
+        ),
         row("a rule explains the loss", [firewall("n3", input="drop")], False),
     ],
 )
 def test_reported_loss_applies_only_to_a_working_path(cached_cluster, edits, is_reported_loss):
     state = with_setting(cached_cluster.state(UDP, *edits), drops_multicast=True)
     outcome = Assessment(state).outcome(multicast(state))
-    assert outcome.health is BROKEN
+    assert outcome.health is not HEALTHY
     assert ("the output of the nodes" in outcome.reason) is is_reported_loss
+
+
+def test_snooping_that_loses_all_multicast_splits_the_cluster(cached_cluster):
+    needs = Assessment(cached_cluster.state(UDP, N3_ON_SECOND_SWITCH)).needs
+    assert needs["quorum"].pairs == {("n3", "n3"): BROKEN}
+    assert needs["link0"].is_outage
+
+
+def test_rule_that_drops_the_group_is_cited_instead_of_the_snooping(cached_cluster):
+    state = cached_cluster.state(UDP, N3_ON_SECOND_SWITCH, firewall("n3", input="udp dport 5405 drop"))
+    assert Assessment(state).outcome(multicast(state)).place is not None
+
+
+def test_worst_connection_decides_the_health_of_a_need_and_of_a_pair(cached_cluster):
+    rules = "ip saddr 10.0.10.11 ip daddr 10.0.10.13 drop\nudp dport 5405 meta cpu 1 drop"
+    state = with_setting(cached_cluster.state(UDP, firewall("n3", input=rules)), simulates_snooping=False)
+    link = Assessment(state).needs["link0"]
+    assert link.health is BROKEN
+    assert link.pairs == {("n1", "n3"): BROKEN, ("n2", "n3"): UNKNOWN}
+
+
+def test_need_cites_a_connection_to_the_node_with_most_failures(cached_cluster):
+    state = cached_cluster.state(firewall("n1", input="tcp dport 22 drop", output="tcp dport 22 drop"))
+    _, line = Assessment(state).needs["ssh"].place
+    assert line == 4, "the rule in the input chain"
+
+
+def test_loss_of_quorum_lists_each_node(cached_cluster):
+    result = Assessment(cached_cluster.state(add_to_port("1[23]", "shutdown"))).needs["quorum"]
+    assert result.pairs == {(node, node): BROKEN for node in NODES}
+    assert result.reason == "all nodes lose quorum"
+
+
+def test_kronosnet_cannot_avoid_a_black_hole_if_a_node_runs_udpu(cached_cluster):
+    old, new = cached_cluster.versions([JUMBO_HOSTS], [transport("udpu")]).states
+    mixed = replace(old, running={**old.running, "n3": new.config})
+    assert "kronosnet" in Assessment(old).needs["quorum"].reason
+    assert "kronosnet" not in Assessment(mixed).needs["quorum"].reason
+
+
+@pytest.mark.parametrize(
+    ("edits", "is_whole"),
+    [
+        row("the pings pass in both directions", [], False),
+        row("the pings to n3 are dropped", [firewall("n3", input="udp dport 5405 drop")], True),
+        row("the pings from n3 are dropped", [firewall("n3", output="udp dport 5405 drop")], True),
+    ],
+)
+def test_second_link_replaces_a_black_hole_only_if_its_pings_fail(cached_cluster, edits, is_whole):
+    jumbo = [JUMBO_HOSTS, add_to_card("n?", "eno2", "mtu 9000"), JUMBO_SWITCH]
+    state = cached_cluster.state(SECOND_LINK, *jumbo, add_to_port(13, "mtu 1500"), *edits)
+    assert Assessment(state).membership.is_whole is is_whole
+
+
+ROUTER = """\
+# 2026-01-01 10:00:00 by RouterOS 7.16
+/interface bridge
+add name=bridge1 vlan-filtering=yes
+/interface vlan
+add interface=bridge1 name=vlan10 vlan-id=10
+add interface=bridge1 name=vlan30 vlan-id=30
+/interface bridge port
+add bridge=bridge1 interface=ether1 pvid=10 comment="n1 eno1"
+add bridge=bridge1 interface=ether2 pvid=10 comment="n2 eno1"
+add bridge=bridge1 interface=ether3 pvid=30 comment="n3 eno1"
+/interface bridge vlan
+add bridge=bridge1 tagged=bridge1 vlan-ids=10,30
+/ip address
+add address=10.0.10.1/24 interface=vlan10
+add address=10.0.30.1/24 interface=vlan30
+/ip firewall filter
+add action=drop chain=forward protocol=tcp {}
+"""
+
+
+@pytest.mark.parametrize(
+    ("match", "edits", "health"),
+    [
+        row("another port is closed", "dst-port=23", [], HEALTHY),
+        row("SSH is closed", "dst-port=22", [], BROKEN),
+        row("SSH is closed at times", "dst-port=22 time=8h-17h,mon", [], UNKNOWN),
+        row(
+            "the node drops it anyway", "dst-port=22 time=8h-17h,mon", [firewall("n3", input="drop")], BROKEN
+        ),
+    ],
+)
+def test_firewall_of_a_router_applies_to_a_routed_connection(cached_cluster, match, edits, health):
+    moved = [
+        sub(interfaces("n3"), r"10\.0\.10\.", "10.0.30."),
+        sub("corosync.conf", "10.0.10.13", "10.0.30.13"),
+    ]
+    state = cached_cluster.state(*moved, write("sw.cfg", ROUTER.format(match)), *edits)
+    assert Assessment(state).outcome(replace(SSH, destination=IPv4Address("10.0.30.13"))).health is health

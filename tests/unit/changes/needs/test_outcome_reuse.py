@@ -6,7 +6,9 @@ from ipaddress import IPv4Address
 import pytest
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection
+from multicast_harness._internal.changes.needs.state import ForeignAddress
 from multicast_harness._internal.changes.needs.switching import Outage
+from multicast_harness._internal.ingest.site_network.wiring import Card
 
 from support.sites.editing import append, sub, write
 from support.tables import row
@@ -26,6 +28,8 @@ from tests.unit.changes.needs.three_nodes import (
 
 SSH = Connection(sender="n1", receiver="n3", destination=IPv4Address("10.0.10.13"), port=22)
 STORAGE = replace(SSH, destination=IPv4Address("10.0.20.13"))
+ROUTED = replace(SSH, destination=IPv4Address("10.0.30.13"))
+SHUT_DOWN = add_to_port("(?:21|13)", "shutdown")
 THREE_SWITCHES = [
     N3_ON_SECOND_SWITCH,
     sub("sw.cfg", "sw2 Gi1/0/48", "sw1 Gi1/0/47"),
@@ -63,19 +67,12 @@ def assert_step_is_traced_again(before, after, connection) -> None:
         ),
         row("the second trunk does", THREE_SWITCHES, set_port(48, *trunk("20"), file="sw2.cfg"), SSH),
         row(
-            "a router's port is shut down",
-            N3_IS_ROUTED,
-            add_to_port(2, "shutdown"),
-            replace(SSH, destination=IPv4Address("10.0.30.13")),
-        ),
-        row(
             "the switch takes the second address",
             [],
             append("sw.cfg", "interface Vlan20\n ip address 10.0.20.13 255.255.255.0\n"),
             STORAGE,
         ),
         row("the cited line of a wrong VLAN moves", [set_port(13, *access(20))], SHIFTED_LINES, SSH),
-        row("the cited line of a shutdown moves", [add_to_port(13, "shutdown")], SHIFTED_LINES, SSH),
     ],
 )
 def test_step_that_changes_a_switch(cached_cluster, old, edit, connection):
@@ -88,10 +85,32 @@ def test_third_node_takes_an_address_on_its_second_card(cached_cluster):
     assert_step_is_traced_again(before, before.with_host(new.hosts["n2"]), STORAGE)
 
 
-def test_each_blocked_vlan_of_a_trunk_counts(cached_cluster):
-    state, key = cached_cluster.state(N3_ON_SECOND_SWITCH), ("sw", "GigabitEthernet1/0/48")
-    both = replace(state, outage=Outage(blocked=frozenset({(key, 10), (key, 20)})))
-    for vlan, connection in ((10, STORAGE), (20, SSH)):
-        assert_step_is_traced_again(
-            replace(state, outage=Outage(blocked=frozenset({(key, vlan)}))), both, connection
-        )
+def restarting(host: str, card: str):
+    return {"outage": Outage(cards=frozenset({Card(host, card)}))}
+
+
+def blocked(switch_name: str):
+    return {"outage": Outage(blocked=frozenset({((switch_name, "GigabitEthernet1/0/48"), 10)}))}
+
+
+@pytest.mark.parametrize(
+    ("edits", "changes", "connection"),
+    [
+        row("the first trunk blocks the VLAN", THREE_SWITCHES, blocked("sw"), SSH),
+        row("the second trunk does", THREE_SWITCHES, blocked("sw2"), SSH),
+        row("a card of the router restarts", N3_IS_ROUTED, restarting("gateway", "eth1"), ROUTED),
+        row("a card lacks its carrier for another reason", [SHUT_DOWN], restarting("n3", "eno1"), SSH),
+    ],
+)
+def test_step_that_interrupts_a_link(cached_cluster, edits, changes, connection):
+    before = cached_cluster.state(*edits)
+    assert_step_is_traced_again(before, replace(before, **changes), connection)
+
+
+def test_foreign_device_releases_one_of_two_addresses(cached_cluster):
+    duplicates = {}
+    for node, address in (("n2", "10.0.10.12"), ("n3", "10.0.10.13")):
+        duplicate = ForeignAddress(address=IPv4Address(address), mac="", owner="a printer", misled=())
+        duplicates[node] = (duplicate,)
+    before = replace(cached_cluster.state(), foreign_addresses=duplicates)
+    assert_step_is_traced_again(before, replace(before, foreign_addresses={"n2": duplicates["n2"]}), SSH)

@@ -316,5 +316,7 @@ def test_firewalls_let_the_querier_refresh_the_memberships(cached_cluster, edits
 
 
 def test_memberships_are_not_evaluated_without_snooping(cached_cluster):
-    state = with_setting(cached_cluster.state(UDP, QUERIER, N3_DROPS), simulates_snooping=False)
+    state = cached_cluster.state(UDP, TWO_SWITCHES, QUERIER, SLOW_QUERIER, N3_DROPS)
+    state = with_setting(state, simulates_snooping=False)
+    assert Assessment(state).loss_cycle_s == 0
     assert Assessment(state).refresh_outcomes() == {}
