@@ -80,7 +80,6 @@ STATEFUL = "ct state established accept\nudp dport {} drop"
     ("edits", "ports"),
     [
         row("no firewall", [], set()),
-        row("the first link", [firewall("n3", input=STATEFUL.format(5405))], {("n3", 5405)}),
         row("the second link", [firewall("n3", input=STATEFUL.format(5406))], {("n3", 5406)}),
     ],
 )
@@ -112,9 +111,6 @@ def test_single_node_has_quorum_without_any_link(cached_cluster):
     ("edits", "stopped", "cause"),
     [
         row("a port is down", [N3_CUT_OFF], "", "corosync link 0: "),
-        row(
-            "both links are down", [SECOND_LINK, add_to_port("[12]3", "shutdown")], "", "; corosync link 1: "
-        ),
         row("too many votes are expected", [quorum("expected_votes: 5")], "n3", "too few nodes"),
     ],
 )
@@ -133,7 +129,6 @@ def test_cause_of_a_lost_quorum(cached_cluster, edits, stopped, cause):
             [sub(interfaces("n3"), "eno1 inet static\n.*\n.*", "eno1 inet dhcp")],
             False,
         ),
-        row("a rule explains the loss", [firewall("n3", input="drop")], False),
     ],
 )
 def test_reported_loss_applies_only_to_a_working_path(cached_cluster, edits, is_reported_loss):

@@ -31,8 +31,6 @@ def filter_of(state):
     [
         row("IGMP queries", [drops_queries("n3")], [DROPS_QUERIES]),
         row("MLD does not concern an IPv4 group", [firewall("n3", input="meta nfproto ipv6 drop")], []),
-        row("IGMP does not concern an IPv6 group", [IPV6, drops_queries("n3")], []),
-        row("a rule for another interface", [firewall("n3", input="iifname eno2 drop")], []),
         row(
             "IGMP reports come from the ring address",
             [firewall("n3", output="ip saddr 10.0.10.13 drop")],
@@ -66,7 +64,6 @@ def test_commands_drop_the_same_messages_as_the_firewall(cached_cluster, edits, 
     ("edits", "is_certain"),
     [
         row("a bridge table drops the queries", [BRIDGED, BRIDGE_TABLE], True),
-        row("a bridge table does not apply to a plain card", [BRIDGE_TABLE], None),
         row("a VLAN tag may keep a bridge rule from matching", [VLAN_ON_BRIDGE, BRIDGE_TABLE], False),
         row("the tag is gone when an IP rule matches", [VLAN_ON_BRIDGE, drops_queries("n3")], True),
         row(

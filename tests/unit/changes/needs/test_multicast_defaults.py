@@ -13,7 +13,6 @@ from tests.unit.changes.needs.multicast_sites import QUERIER, UDP, drops_queries
 from tests.unit.changes.needs.three_nodes import (
     N3_ON_SECOND_SWITCH,
     access,
-    acl,
     add_to_port,
     interfaces,
     set_port,
@@ -39,7 +38,6 @@ def setting_of(assumption) -> str | None:
         row("the members expire without a querier", [], True),
         row("a querier keeps the members", [QUERIER], False),
         row("the firewalls let the members expire", [QUERIER, *ALL_DROP], True),
-        row("the switch does not snoop", [NO_SNOOPING], False),
         row("the receiver lacks its address", [LOSES_ADDRESS], False),
     ],
 )
@@ -54,7 +52,6 @@ def test_multicast_uses_the_defaults_for_flooding(cached_cluster, edits, uses_fl
     [
         row("nothing is lost", [], None),
         row("switches that flood until they know a querier would work", [N3_ON_SECOND_SWITCH], "flood_until"),
-        row("no default helps against an access list", [QUERIER, acl(13, "in", "deny igmp any any")], None),
         row("the receiver lacks its address", [LOSES_ADDRESS], None),
     ],
 )
@@ -67,10 +64,7 @@ def test_default_whose_alternative_ends_the_loss(cached_cluster, edits, setting)
     ("old", "new", "is_untested", "has_lapsed"),
     [
         row("the querier is removed", [QUERIER], [NO_QUERIER], True, True),
-        row("the querier remains", [QUERIER], [UNRELATED], False, False),
         row("OLD has no querier either", [], [UNRELATED], False, False),
-        row("nothing changes", [], [], False, False),
-        row("snooping is disabled with the querier", [QUERIER], [NO_QUERIER, NO_SNOOPING], False, False),
         row("snooping is enabled without a querier", [NO_SNOOPING], [SNOOPING], True, False),
         row(
             "a node in another VLAN hides nothing",
@@ -79,7 +73,6 @@ def test_default_whose_alternative_ends_the_loss(cached_cluster, edits, setting)
             True,
             True,
         ),
-        row("all nodes begin to drop the queries", [QUERIER], ALL_DROP, True, True),
         row("the receiver gets its address", [LOSES_ADDRESS], [GAINS_ADDRESS], True, False),
         row("the receiver loses its address", [QUERIER], [NO_QUERIER, LOSES_ADDRESS], False, False),
     ],

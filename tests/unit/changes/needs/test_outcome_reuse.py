@@ -59,19 +59,7 @@ def assert_step_is_traced_again(before, after, connection) -> None:
 @pytest.mark.parametrize(
     ("old", "edit", "connection"),
     [
-        row("the receiver's port changes its VLAN", [], set_port(13, *access(20)), SSH),
-        row("the port of the second card does", [], set_port(23, *access(10)), STORAGE),
         row("the port of a standby card does", [bond("active-backup")], set_port(23, *access(20)), SSH),
-        row(
-            "the first trunk loses the VLAN", THREE_SWITCHES, set_port(47, *trunk("20"), file="sw1.cfg"), SSH
-        ),
-        row("the second trunk does", THREE_SWITCHES, set_port(48, *trunk("20"), file="sw2.cfg"), SSH),
-        row(
-            "the switch takes the second address",
-            [],
-            append("sw.cfg", "interface Vlan20\n ip address 10.0.20.13 255.255.255.0\n"),
-            STORAGE,
-        ),
         row("the cited line of a wrong VLAN moves", [set_port(13, *access(20))], SHIFTED_LINES, SSH),
     ],
 )

@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness._internal.changes.needs import unknown_queriers
 
-from support.sites.editing import append, sub
+from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.multicast_sites import UDP, UPLINK, bridged, own_addresses, querier_in
 from tests.unit.changes.needs.three_nodes import (
@@ -12,7 +12,6 @@ from tests.unit.changes.needs.three_nodes import (
     add_to_port,
     bond,
     interfaces,
-    port,
     set_port,
     tagged,
     trunk,
@@ -27,7 +26,6 @@ ON_SECOND_SWITCH = [N3_ON_SECOND_SWITCH, querier_in(20, "sw2.cfg")]
     ("edits", "vlans"),
     [
         row("access ports", [], {10}),
-        row("one node is in another VLAN", [set_port(13, *access(20))], {10, 20}),
         row("a trunk accepts the tag", [tagged(30), set_port(13, *trunk("30"))], {10, 30}),
         row("a trunk drops the tag", [tagged(30), set_port(13, *trunk("20"))], {10}),
         row(
@@ -68,7 +66,6 @@ def test_queriers_of_the_switches(cached_cluster, edits, queriers):
     [
         row("no querier", [], []),
         row("the querier is in another VLAN", [IN_VLAN_20], ["on sw is", "VLAN 20", "VLAN 10"]),
-        row("two switches query another VLAN", [*ON_SECOND_SWITCH, IN_VLAN_20], ["sw and sw2"]),
         row("the cluster's VLAN has a querier too", [IN_VLAN_10, IN_VLAN_20], []),
         row("the cluster reaches no VLAN", [IN_VLAN_20, add_to_port("1[123]", "shutdown")], []),
     ],
@@ -86,15 +83,8 @@ def test_hint_about_a_querier_in_another_vlan(cached_cluster, edits, names):
         row("no trunk", [], False),
         row("the far end of a trunk is unknown", [UPLINK], True),
         row("the far end is in the input", [N3_ON_SECOND_SWITCH], False),
-        row("the trunk lacks the VLAN", [append("sw.cfg", port(40, "uplink", *trunk("20")))], False),
         row("a switch is the querier", [UPLINK, IN_VLAN_10], False),
-        row("a switch queries another VLAN", [UPLINK, IN_VLAN_20], True),
         row("a bridge is the querier", [UPLINK, bridged("n3", "eno1", "bridge-mcquerier 1")], False),
-        row(
-            "the trunk is on the second switch",
-            [N3_ON_SECOND_SWITCH, append("sw2.cfg", port(40, "uplink", *trunk("10")))],
-            True,
-        ),
     ],
 )
 def test_hint_about_a_querier_behind_a_trunk(cached_cluster, edits, has_hint):

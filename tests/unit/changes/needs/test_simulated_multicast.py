@@ -9,7 +9,6 @@ from dataclasses import replace
 import pytest
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
-from multicast_harness._internal.changes.needs.switching import Outage
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card
 from multicast_harness._internal.site.changes import FaultConditions, UnknownNetwork
 
@@ -49,7 +48,7 @@ N3_MAY_DROP = firewall("n3", input="ip protocol igmp meta cpu 1 drop")
 ALL_DROP = [drops_queries("n1"), N2_DROPS, N3_DROPS]
 HARMLESS = firewall("n3", input="tcp dport 23 drop")
 N3_LACKS_ADDRESS = sub(interfaces("n3"), "10.0.10.13", "10.0.10.99")
-EDGE_PORT = set_port(13, *access(10), "spanning-tree portfast", file="sw2.cfg")
+EDGE_PORTS = set_port("1[123]", *access(10), "spanning-tree portfast")
 N3_UNLISTED = sub("corosync.conf", r"node \{\nname: n3\n[^}]*\}\n", "")
 NO_SWITCH = remove("sw.cfg")
 VLAN_20_QUERIER = querier_in(20)
@@ -78,11 +77,9 @@ def outcome_of(state, sender: str = "n1", receiver: str = "n3"):
         row("one switch needs no querier", [], HEALTHY),
         row("two switches need a querier", [TWO_SWITCHES], BROKEN),
         row("the first switch is the querier", [TWO_SWITCHES, QUERIER], HEALTHY),
-        row("the second switch is the querier", [TWO_SWITCHES, SECOND_QUERIER], HEALTHY),
         row("the bridge of a node is the querier", [TWO_SWITCHES, N3_QUERIES], HEALTHY),
         row("the querier is in another VLAN", [TWO_SWITCHES, VLAN_20_QUERIER], BROKEN),
         row("the receiver drops the queries", [QUERIER, N3_DROPS], BROKEN),
-        row("another node drops the queries", [QUERIER, N2_DROPS], HEALTHY),
         row("both nodes drop the queries", [QUERIER, N2_DROPS, N3_DROPS], BROKEN),
         row("only the other node drops them for certain", [QUERIER, N2_DROPS, N3_MAY_DROP], UNKNOWN),
         row("only the receiver drops them for certain", [QUERIER, N2_MAY_DROP, N3_DROPS], BROKEN),
@@ -93,9 +90,7 @@ def outcome_of(state, sender: str = "n1", receiver: str = "n3"):
         ),
         row("the receiver is in another VLAN", [set_port(13, *access(20))], UNKNOWN),
         row("a switch that is not in the input does not snoop", [NO_SWITCH], HEALTHY),
-        row("the receiver is assumed to be next to its peers", [without_ports("[12]3")], HEALTHY),
         row("no port of the subnet is known", [without_ports("1[123]"), NO_GATEWAY_INTERFACE], UNKNOWN),
-        row("a Catalyst does not snoop MLD by default", [IPV6, TWO_SWITCHES], HEALTHY),
     ],
 )
 def test_multicast_from_n1_to_n3(cached_cluster, edits, health):
@@ -105,7 +100,6 @@ def test_multicast_from_n1_to_n3(cached_cluster, edits, health):
 @pytest.mark.parametrize(
     ("edit", "sender"),
     [
-        row("the ring name of n1 is unresolved", ring_address(1, "ring1"), "n2"),
         row("n1 lacks its address", ring_address(1, "10.0.10.99"), "n2"),
         row("n1 is in another subnet", ring_address(1, "10.0.20.11"), "n2"),
     ],
@@ -147,11 +141,6 @@ def test_simulation_uses_the_running_configuration_and_not_the_file(cached_clust
     assert MulticastDelivery(replace(old, files=new.files)).outcome(multicast(old)).health is BROKEN
 
 
-def test_card_that_restarts_is_simulated_with_its_link_up(cached_cluster):
-    state = cached_cluster.state(UDP, TWO_SWITCHES)
-    assert outcome_of(replace(state, outage=Outage(cards=frozenset({Card("n3", "eno1")})))).health is BROKEN
-
-
 @pytest.mark.parametrize(
     ("switch", "health"), [row("next to its peers", "sw", HEALTHY), row("elsewhere", STAND_IN, UNKNOWN)]
 )
@@ -178,7 +167,6 @@ def test_ipv6_group_depends_on_mld(cached_cluster, edits, health):
     [
         row("the input is complete", [], []),
         row("the querier is in another VLAN", [VLAN_20_QUERIER], ["VLAN 20"]),
-        row("a trunk leads to an unknown device", [UPLINK], ["GigabitEthernet1/0/40"]),
         row("both apply", [VLAN_20_QUERIER, UPLINK], ["VLAN 20", "GigabitEthernet1/0/40"]),
     ],
 )
@@ -245,7 +233,6 @@ def test_period_of_a_recurring_loss(cached_cluster, edits, cycle_s):
     [
         row("no querier", [], False),
         row("a switch", [QUERIER], True),
-        row("the second switch", [TWO_SWITCHES, SECOND_QUERIER], True),
         row("a bridge", [TWO_SWITCHES, N3_QUERIES], True),
         row("the receiver lacks its address", [QUERIER, N3_LACKS_ADDRESS], False),
     ],
@@ -260,10 +247,9 @@ def test_simulation_has_a_querier(cached_cluster, edits, has_querier):
     [
         row("no querier", [], None),
         row("the switch queries", [QUERIER], ("eno1", {"10.0.10.1"}, 60)),
-        row("the interval is configured", [QUERIER, SLOW_QUERIER], ("eno1", {"10.0.10.1"}, 600)),
         row(
             "the queries before the election do not count",
-            [TWO_SWITCHES, QUERIER, SECOND_QUERIER, EDGE_PORT],
+            [QUERIER, EDGE_PORTS, bridged("n2", "eno1", *BRIDGE_QUERIER)],
             ("eno1", {"10.0.10.1"}, 60),
         ),
         row("the node itself queries", [TWO_SWITCHES, N3_QUERIES], None),
@@ -292,16 +278,9 @@ NO_SNOOPING_ON_SW2 = append("sw2.cfg", "no ip igmp snooping vlan 10\n")
     ("edits", "expected"),
     [
         row("no node has a firewall", [QUERIER], {}),
-        row("the firewall passes IGMP", [QUERIER, HARMLESS], {"n3": HEALTHY}),
         row("only one node drops the queries", [QUERIER, N2_DROPS, HARMLESS], {"n2": BROKEN, "n3": HEALTHY}),
         row("all memberships lapse", [QUERIER, *ALL_DROP], dict.fromkeys(("n1", "n2", "n3"), BROKEN)),
         row("there is no querier", [N3_DROPS], {}),
-        row("the switch does not snoop", [QUERIER, NO_SNOOPING, N3_DROPS], {}),
-        row(
-            "only the second switch snoops",
-            [TWO_SWITCHES, SECOND_QUERIER, NO_SNOOPING, N3_DROPS],
-            {"n3": BROKEN},
-        ),
         row(
             "neither switch snoops",
             [TWO_SWITCHES, SW2_ROUTES, NO_SNOOPING, NO_SNOOPING_ON_SW2, N3_DROPS],

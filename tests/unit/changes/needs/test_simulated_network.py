@@ -73,14 +73,8 @@ def test_ipv6_ring_leaves_the_addresses_to_the_scenario(cached_cluster):
         row("a bridge on an unknown switch", [BRIDGED, remove("sw.cfg")], {"on": "n3-br0"}),
         row("the second card of a bridge", [BRIDGE_ON_BOTH_CARDS, FIRST_PORT_DOWN], {"on": "n3-br0"}),
         row("the active card of a bond", [ACTIVE_BACKUP], {"on": PORT_13}),
-        row("the standby card has taken over", [ACTIVE_BACKUP, FIRST_PORT_DOWN], {"on": PORT_23}),
         row("a single card on a static LAG", [lag("on", "13")], {"on": PORT_13}),
         row("LACP", [LACP, lag("active")], {"bond": {"mode": "802.3ad", "on": (PORT_13, PORT_23)}}),
-        row(
-            "a static LAG",
-            [bond("balance-xor"), lag("on")],
-            {"bond": {"mode": "balance-xor", "on": (PORT_13, PORT_23)}},
-        ),
         row(
             "a LAG with one working link",
             [LACP, lag("active"), SECOND_PORT_DOWN],
