@@ -1,0 +1,88 @@
+"""The need ``mlag``: the two switches of a node's bond must act as one (docs/reference/needs.md)."""
+
+import pytest
+from multicast_harness._internal.changes.needs.end_state.mlag_pairs import mlag_outcomes
+from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
+
+from support.sites.editing import sub, write
+from support.tables import row
+from tests.unit.changes.needs.end_state.site_edits import N3, stanza
+from tests.unit.changes.needs.three_nodes import BROKEN, HEALTHY, combined, remove
+
+NEXUS = """\
+version 9.3(10)
+hostname {name}
+feature lacp
+feature vpc
+vlan 1,10,20,30
+vpc domain 5
+interface port-channel1
+  switchport mode trunk
+  switchport trunk allowed vlan 10,20,30
+  vpc peer-link
+interface Ethernet1/49
+  channel-group 1 mode active
+interface Ethernet1/50
+  channel-group 1 mode active
+interface Ethernet1/1
+  description {node} eno1
+  switchport access vlan 10
+interface Ethernet1/2
+  description {node} eno2
+  switchport access vlan 20
+interface port-channel13
+  description n3
+  switchport mode trunk
+  switchport trunk allowed vlan 10,30
+  vpc 13
+interface Ethernet1/3
+  channel-group 13 mode active
+"""
+PAIR = combined(
+    remove("sw.cfg"),
+    write("a.cfg", NEXUS.format(name="a", node="n1")),
+    write("b.cfg", NEXUS.format(name="b", node="n2")),
+    write(N3, ""),
+    stanza(N3, "bond0", "inet manual", "bond-slaves eno1 eno2", "bond-mode 802.3ad", "bond-miimon 100"),
+    stanza(N3, "bond0.10", "inet static", "address 10.0.10.13/24"),
+    stanza(N3, "bond0.30", "inet static", "address 10.0.30.13/24"),
+)
+"""Only n3 has a bond to both switches. It uses the VLANs 10 and 30."""
+USED = {("a", 10), ("a", 30), ("b", 10), ("b", 30)}
+
+
+def shut_down(interface: str):
+    return sub("b.cfg", f"^interface {interface}\n", "\\g<0>  shutdown\n")
+
+
+def peer_link_allows(vlans: str):
+    return sub("b.cfg", "allowed vlan 10,20,30", f"allowed vlan {vlans}")
+
+
+@pytest.mark.parametrize(
+    ("new", "broken"),
+    [
+        row("unchanged", [], set()),
+        row("the domains differ", [sub("b.cfg", "domain 5", "domain 6")], USED),
+        row("the peer link is shut down", [shut_down("port-channel1")], {("b", 10), ("b", 30)}),
+        row("both of its members are shut down", [shut_down("Ethernet1/(49|50)")], {("b", 10), ("b", 30)}),
+        row("one member remains", [shut_down("Ethernet1/49")], set()),
+        row("the peer link loses a VLAN of the bond", [peer_link_allows("10,20")], {("b", 30)}),
+        row("it loses a VLAN that no bond uses", [peer_link_allows("10,30")], set()),
+        row(
+            "the bond has an address in a VLAN that its ports drop",
+            [stanza(N3, "bond0.20", "inet static", "address 10.0.20.13/24")],
+            set(),
+        ),
+    ],
+)
+def test_pair_needs_one_domain_and_a_peer_link_for_each_vlan_of_a_bond(cached_cluster, new, broken):
+    _, after = cached_cluster.change([PAIR], new)
+    found = {(switch, vlan): outcome.health for switch, vlan, outcome in mlag_outcomes(after)}
+    assert found == {key: BROKEN if key in broken else HEALTHY for key in USED}
+
+
+def test_fault_of_the_second_switch_is_an_outage_of_the_need(cached_cluster):
+    before, after = end_state_needs(*cached_cluster.change([PAIR], [peer_link_allows("10,20")]))
+    assert before["mlag"].health is HEALTHY
+    assert after["mlag"].is_outage
