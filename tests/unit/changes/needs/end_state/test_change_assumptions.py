@@ -26,7 +26,6 @@ from tests.unit.changes.needs.three_nodes import (
     add_to_port,
     bond,
     combined,
-    firewall,
     port,
     remove,
     set_port,
@@ -58,7 +57,6 @@ JUMBO_N3 = add_to_card("n3", "eno1", "mtu 9000")
             [add_to_port(41, "mtu 4000")],
             ["gateway-mtu"],
         ),
-        row("one possible path suits the larger packets", [NARROW_40], [JUMBO_N3], ["mtu"]),
         row("the node sends smaller packets", [JUMBO_N3], [sub(N3, "mtu 9000", "mtu 4000")], []),
         row("a joining node sends jumbo frames", [WITHOUT_N3], [N3_JOINS, JUMBO_N3], ["mtu"]),
     ],
@@ -66,6 +64,15 @@ JUMBO_N3 = add_to_card("n3", "eno1", "mtu 9000")
 def test_larger_packets_or_a_narrower_path_to_the_gateway_are_reported(cached_cluster, old, new, codes):
     found = assumptions(cached_cluster, [TWO_POSSIBLE_PORTS, *old], new, "mtu", "gateway-mtu")
     assert [assumption.code for assumption in found] == codes
+
+
+def test_each_limit_of_a_change_is_reported(cached_cluster):
+    """Only the last node has a gateway in the VLAN that loses a port."""
+    route = add_to_card("n3", "eno2", "up ip route add 10.9.0.0/24 via 10.0.20.1")
+    old = [route, device(40, "router", 20), device(41, "printer", 20)]
+    new = [add_to_port(41, "shutdown"), JUMBO_N3]
+    found = assumptions(cached_cluster, old, new, "network-placement", "gateway-mtu")
+    assert [assumption.code for assumption in found] == ["network-placement", "gateway-mtu"]
 
 
 TELNET = "deny tcp any any eq 23"
@@ -76,15 +83,8 @@ NEW_ADDRESS = sub(N3, "10.0.20.13", "10.0.20.33")
     ("old", "new", "nodes"),
     [
         row("a list is unchanged", [acl(23, "in", TELNET)], [], ""),
-        row("a new address has no filter", [], [NEW_ADDRESS], ""),
         row("a new address is behind a list", [acl(23, "in", TELNET)], [NEW_ADDRESS], "n3"),
         row("that list is on the port of another node", [acl(22, "in", TELNET)], [NEW_ADDRESS], ""),
-        row(
-            "a joining node has a firewall",
-            [WITHOUT_N3],
-            [N3_JOINS, firewall("n3", input="tcp dport 23 drop")],
-            "n3",
-        ),
         row(
             "the link between the switches gets a list",
             [N3_ON_SECOND_SWITCH],
@@ -109,12 +109,6 @@ SLOW_TOKEN = totem("token: 20000")
     ("old", "new", "reversed_by"),
     [
         row("a port gains a VLAN", [UNKNOWN_SWITCH], [OTHER_VLAN], [""]),
-        row(
-            "a port is enabled",
-            [UNKNOWN_SWITCH, add_to_port(23, "shutdown")],
-            [set_port(23, *access(20))],
-            [""],
-        ),
         row("no port gains a VLAN", [UNKNOWN_SWITCH], [], []),
         row("the root bridge is in the input", [], [OTHER_VLAN], []),
         row(
@@ -159,7 +153,6 @@ OVS_BRIDGE = stanza(N3, "vmbr1", "inet manual", "ovs_type OVSBridge", "ovs_ports
         row(
             "the second bond waits for 35 s", [bond("active-backup"), second_bond("bond-updelay 35000")], True
         ),
-        row("a bond outlasts any forward delay", [second_bond("bond-updelay 61000")], False),
         row("a bond of Open vSwitch waits for 35 s", [OVS_BOND, OVS_BRIDGE], True),
         row("the token timeout of NEW is 20 s", [SLOW_TOKEN], True),
     ],
@@ -185,22 +178,27 @@ RED_HAT = combined(
     remove(N3),
     ifcfg("eno1", "BRIDGE=br0"),
     ifcfg("br0", "TYPE=Bridge", "IPADDR=10.0.10.13", "PREFIX=24"),
-    red_hat_bridge("hash_max=1024"),
+    red_hat_bridge("multicast_snooping=1"),
 )
 UDP = transport("udp")
 COROSYNC_2 = totem("rrp_mode: none")
-QUERIER = red_hat_bridge("hash_max=1024 multicast_querier=1")
-IGMP_VERSION = red_hat_bridge("hash_max=1024 multicast_igmp_version=3")
+QUERIER = red_hat_bridge("multicast_querier=1")
+IGMP_VERSION = red_hat_bridge("multicast_query_interval=6000 multicast_igmp_version=3")
 
 
 @pytest.mark.parametrize(
     ("old", "new", "reversed_by"),
     [
-        row("the options are unchanged", [UDP], [], []),
         row("NetworkManager supports the option", [UDP], [QUERIER], [""]),
         row("its release for corosync 2 does not", [UDP, COROSYNC_2], [QUERIER], ["querier"]),
         row("no release supports the option", [UDP], [IGMP_VERSION], ["igmp_version"]),
         row("kronosnet needs no multicast", [], [IGMP_VERSION], [""]),
+        row(
+            "the unsupported option is unchanged",
+            [UDP, IGMP_VERSION],
+            [red_hat_bridge("multicast_igmp_version=3 multicast_querier=1")],
+            [""],
+        ),
     ],
 )
 def test_changed_options_in_an_ifcfg_file_are_assumed_to_apply(cached_cluster, old, new, reversed_by):

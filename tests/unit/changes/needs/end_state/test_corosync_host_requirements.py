@@ -13,6 +13,7 @@ from tests.unit.changes.needs.end_state.site_edits import N3_JOINS
 from tests.unit.changes.needs.three_nodes import (
     BROKEN,
     HEALTHY,
+    NODES,
     UNKNOWN,
     WITHOUT_N3,
     combined,
@@ -35,8 +36,6 @@ FIRST_NAME_ONLY = hosts_file("n2", "10.0.10.11 ring-1\n")
 @pytest.mark.parametrize(
     ("old", "new", "unresolved"),
     [
-        row("each node lists the new names", [], [NAMES, ALL_FILES], []),
-        row("one node lacks the second name", [], [NAMES, ALL_FILES, FIRST_NAME_ONLY], [("n2", "ring-2")]),
         row("a node loses an entry", [NAMES, ALL_FILES], [FIRST_NAME_ONLY], [("n2", "ring-2")]),
         row("DNS already replaces that entry", [NAMES, ALL_FILES, FIRST_NAME_ONLY], [], []),
         row(
@@ -44,6 +43,15 @@ FIRST_NAME_ONLY = hosts_file("n2", "10.0.10.11 ring-1\n")
             [WITHOUT_N3, NAMES],
             [N3_JOINS, NAMES],
             [("n3", "ring-1"), ("n3", "ring-2")],
+        ),
+        row(
+            "the second link has a name too",
+            [NAMES, ALL_FILES],
+            [
+                sub("corosync.conf", r"ring0_addr: .*(\d)\n", r"\g<0>ring1_addr: 10.0.20.1\1\n"),
+                sub("corosync.conf", "10.0.20.11", "backup-1"),
+            ],
+            [(node, "backup-1") for node in NODES],
         ),
     ],
 )

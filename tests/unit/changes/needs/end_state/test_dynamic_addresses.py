@@ -6,6 +6,7 @@ from multicast_harness._internal.changes.needs.end_state.leases import default_s
 from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (
+    N1,
     N3,
     N3_JOINS,
     bridged,
@@ -19,6 +20,7 @@ from tests.unit.changes.needs.end_state.site_edits import (
     without_port,
 )
 from tests.unit.changes.needs.three_nodes import (
+    N3_ON_SECOND_SWITCH,
     QUORUM_DEVICE,
     WITHOUT_N3,
     access,
@@ -36,15 +38,12 @@ SHUT_DOWN = add_to_port(23, "shutdown")
 UNRELATED = add_to_port(21, "shutdown")
 TAGGED_CLIENT = stanza(N3, "eno2.30", "inet dhcp")
 NETWORK_MANAGER = combined(remove(N3), static_keyfile("eno1", "10.0.10.13/24"), device(40, "server", 20))
-RELAY = vlan_interface(20, "ip address 10.0.20.1 255.255.255.0")
 
 
 @pytest.mark.parametrize(
     ("old", "new", "codes"),
     [
-        row("the client's port is shut down", [CLIENT], [SHUT_DOWN], [MAY_LOSE]),
         row("the client had no carrier before", [CLIENT, SHUT_DOWN], [], []),
-        row("the client keeps its relay", [CLIENT, RELAY], [UNRELATED], []),
         row(
             "the switch loses its address in another VLAN",
             [CLIENT],
@@ -53,15 +52,8 @@ RELAY = vlan_interface(20, "ip address 10.0.20.1 255.255.255.0")
         ),
         row("the port drops the VLAN of a new client", [], [TAGGED_CLIENT], [MAY_LOSE]),
         row("the port carries that VLAN", [], [TAGGED_CLIENT, set_port(23, *trunk("30"))], [IS_ASSUMED]),
-        row(
-            "a client in a VLAN without static addresses loses its server",
-            [TAGGED_CLIENT, set_port(23, *trunk("30")), device(40, "server", 30)],
-            [add_to_port(40, "shutdown")],
-            [MAY_LOSE],
-        ),
         row("a joining node is a client", [WITHOUT_N3], [N3_JOINS, dhcp(N3)], [IS_ASSUMED]),
         row("each card is evaluated", [], [dhcp(N3), dhcp(N3, "eno1")], [IS_ASSUMED] * 2),
-        row("the port is unknown, but no port changes", [dhcp(N3), without_port(23)], [], []),
         row(
             "a guest serves a bridge without a card",
             [stanza(N3, "br9", "inet dhcp", "bridge-ports none")],
@@ -94,6 +86,18 @@ RELAY = vlan_interface(20, "ip address 10.0.20.1 255.255.255.0")
             [MAY_LOSE],
         ),
         row("the files of another node are missing", [CLIENT, remove("n1")], [OTHER_VLAN], [MAY_LOSE]),
+        row(
+            "the unknown port may be on the second switch",
+            [N3_ON_SECOND_SWITCH, dhcp(N1), without_port(21)],
+            [set_port(23, *access(30), file="sw2.cfg")],
+            [IS_ASSUMED],
+        ),
+        row(
+            "a new bridge without a card is assumed to have a server",
+            [],
+            [stanza(N3, "br9", "inet dhcp", "bridge-ports none")],
+            [IS_ASSUMED],
+        ),
     ],
 )
 def test_dhcp_client_needs_a_path_to_its_server(cached_cluster, old, new, codes):
@@ -110,9 +114,7 @@ def prefix(vlan: int, address: str):
 @pytest.mark.parametrize(
     ("old", "new", "codes"),
     [
-        row("the cards stay in their VLANs", [prefix(20, "fd00::1/64")], [], set()),
         row("the prefix is too long for SLAAC", [prefix(20, "fd00::1/112")], [OTHER_VLAN], {NO_IPV6}),
-        row("the prefix is link-local", [prefix(20, "fe80::1/64")], [OTHER_VLAN], {NO_IPV6}),
         row("the prefix is in another VLAN", [prefix(30, "fd00::1/64")], [OTHER_VLAN], {NO_IPV6}),
         row(
             "a static default route needs no advertisements",

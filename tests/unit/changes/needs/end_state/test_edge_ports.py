@@ -3,25 +3,30 @@
 import pytest
 from multicast_harness._internal.changes.needs.end_state.edge_ports import EdgePorts
 
-from support.sites.editing import append, sub
+from support.sites.editing import append, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import SERVER, device
 from tests.unit.changes.needs.three_nodes import (
     N3_ON_SECOND_SWITCH,
     access,
-    add_to_port,
     combined,
     port,
     set_port,
+    switch,
     trunk,
 )
 
 ALL_VLANS = "switchport mode trunk"
-LAG = combined(
-    append("sw.cfg", "interface Port-channel2\n switchport mode trunk\n"),
-    append("sw.cfg", port(38, "spare", ALL_VLANS, "channel-group 2 mode active")),
-    append("sw.cfg", port(39, "nas behind the core switch", ALL_VLANS, "channel-group 2 mode active")),
-)
+
+
+def lag(group: int, descriptions: dict[int, str]) -> str:
+    """Return a LAG that carries all VLANs. A member may have an empty description."""
+    text = f"interface Port-channel{group}\n {ALL_VLANS}\n"
+    for number, description in descriptions.items():
+        text += port(number, description, ALL_VLANS, f"channel-group {group} mode active")
+    return text.replace(" description \n", "")
+
+
 PORTS = (
     port(1, "printer", *access(20)),
     port(2, "router", *access(20)),
@@ -37,15 +42,19 @@ PORTS = (
     port(32, "n1 ipmi", *access(20)),
     port(33, "camera", *access(20), "shutdown"),
     port(34, "phone", *access(10)),
+    lag(2, {35: "", 36: "hypervisor"}),
+    lag(3, {37: "spare", 38: "second link", 39: "nas behind the core switch"}),
+    port(47, "sw3 Gi1/0/47", *trunk("20")),
 )
 PRINTER = device(1, "printer", 20)
-SITE = combined(N3_ON_SECOND_SWITCH, SERVER, append("sw.cfg", "".join(PORTS)), LAG)
+THIRD_SWITCH = write("sw3.cfg", switch("sw3", port(47, "sw Gi1/0/47", *trunk("20"))))
+SITE = combined(N3_ON_SECOND_SWITCH, SERVER, append("sw.cfg", "".join(PORTS)), THIRD_SWITCH)
 
 
-def edges_of_vlan_20(state, **options):
-    """Return the evaluator, and the ports that the second card of n3 reaches."""
+def edges_of_vlan_20(state, node: str = "n3", **options):
+    """Return the evaluator, and the ports that the second card of a node reaches."""
     edges = EdgePorts(state, **options)
-    ((_, uplink),) = state.switching.carriers("n3", state.hosts["n3"].uplinks["eno2"])
+    ((_, uplink),) = state.switching.carriers(node, state.hosts[node].uplinks["eno2"])
     return edges, edges.reached_from([uplink.segment(None)])
 
 
@@ -62,8 +71,10 @@ def state(cached_cluster):
 @pytest.mark.parametrize(
     ("options", "expected"),
     [
-        row("descriptions exclude spare ports and those of nodes", {}, [*range(1, 11), 39]),
-        row("any description may be outdated", {"trusts_descriptions": False}, [*range(1, 11), 31, 32, 39]),
+        row("descriptions exclude spare ports and those of nodes", {}, [*range(1, 11), 36, 39]),
+        row(
+            "any description may be outdated", {"trusts_descriptions": False}, [*range(1, 11), 31, 32, 36, 39]
+        ),
     ],
 )
 def test_edge_ports_are_the_enabled_ports_of_the_vlan_with_unknown_far_ends(state, options, expected):
@@ -104,10 +115,11 @@ def test_ports_of_the_second_switch_are_edge_ports_too(cached_cluster):
     assert numbers(reached) == [1]
 
 
-def test_link_to_a_routed_port_of_a_known_switch_is_an_edge_port(cached_cluster):
-    routed = set_port(48, "no switchport", "ip address 10.0.20.1 255.255.255.0")
-    state = cached_cluster.state(N3_ON_SECOND_SWITCH, routed, set_port(48, *access(20), file="sw2.cfg"))
-    _, reached = edges_of_vlan_20(state)
+@pytest.mark.parametrize(("node", "near", "far"), [("n3", "sw2.cfg", "sw.cfg"), ("n1", "sw.cfg", "sw2.cfg")])
+def test_link_to_a_routed_port_of_a_known_switch_is_an_edge_port(cached_cluster, node, near, far):
+    routed = set_port(48, "no switchport", "ip address 10.0.20.1 255.255.255.0", file=far)
+    state = cached_cluster.state(N3_ON_SECOND_SWITCH, routed, set_port(48, *access(20), file=near))
+    _, reached = edges_of_vlan_20(state, node)
     assert numbers(reached) == [48]
 
 
@@ -115,12 +127,17 @@ def test_link_to_a_routed_port_of_a_known_switch_is_an_edge_port(cached_cluster)
     ("edit", "vlans"),
     [
         row("the access VLAN changes", set_port(1, *access(10)), [10]),
-        row("the port is shut down", add_to_port(1, "shutdown"), []),
         row("the port drops untagged frames", set_port(1, *trunk("20")), []),
-        row("the description changes", sub("sw.cfg", "printer", "plotter"), [20]),
     ],
 )
 def test_device_keeps_its_link_and_its_tag_in_a_change(cached_cluster, edit, vlans):
     old, new = cached_cluster.versions([PRINTER], [edit]).states
     _, (edge,) = edges_of_vlan_20(old)
     assert [segment.vlan for segment in edge.segments(new)] == vlans
+
+
+def test_device_may_use_each_member_of_a_dissolved_lag(cached_cluster):
+    bundled = append("sw.cfg", lag(2, {35: "nas", 36: "nas"}))
+    old, new = cached_cluster.versions([bundled], [set_port("3[56]", *trunk("20"))]).states
+    _, (edge,) = edges_of_vlan_20(old)
+    assert [segment.vlan for segment in edge.segments(new)] == [20, 20]

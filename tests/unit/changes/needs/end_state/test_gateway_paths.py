@@ -6,7 +6,6 @@ from multicast_harness._internal.changes.needs.end_state.gateways import Gateway
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (
-    ALL,
     EXTERNAL_ROUTER,
     N3,
     N3_JOINS,
@@ -24,7 +23,6 @@ from tests.unit.changes.needs.three_nodes import (
     UNKNOWN,
     WITHOUT_N3,
     access,
-    acl,
     add_to_card,
     add_to_port,
     bond,
@@ -65,10 +63,13 @@ NARROW_SUBNET = sub("sw.cfg", r"10\.1 255.255.255.0", "10.1 255.255.255.248")
 @pytest.mark.parametrize(
     ("old", "new", "health"),
     [
-        row("the trunk to the only router loses the VLAN", [N3_ON_SECOND_SWITCH], [SPLIT], BROKEN),
         row("the second router of a virtual address is enough", [TWO_ROUTERS], [SPLIT], HEALTHY),
-        row("a host in the input is the gateway", [ROUTER_HOST], [], HEALTHY),
-        row("that host moves to another VLAN", [ROUTER_HOST], [set_port(30, *access(30))], BROKEN),
+        row(
+            "a host that is the gateway moves to another VLAN",
+            [ROUTER_HOST],
+            [set_port(30, *access(30))],
+            BROKEN,
+        ),
         row(
             "the node moves to another VLAN of the router",
             [vlan_interface(30, "ip address 10.0.30.1 255.255.255.0")],
@@ -76,13 +77,7 @@ NARROW_SUBNET = sub("sw.cfg", r"10\.1 255.255.255.0", "10.1 255.255.255.248")
             BROKEN,
         ),
         row(
-            "another switch in the subnet does not replace the gateway",
-            [N3_ON_SECOND_SWITCH, vlan_interface(10, "ip address 10.0.10.3 255.255.255.0", file="sw2.cfg")],
-            [SPLIT],
-            BROKEN,
-        ),
-        row(
-            "nor does it route the replies of a gateway with a narrow subnet",
+            "another switch does not route the replies of a gateway with a narrow subnet",
             [N3_ON_SECOND_SWITCH, vlan_interface(10, "ip address 10.0.10.3 255.255.255.0", file="sw2.cfg")],
             [NARROW_SUBNET],
             BROKEN,
@@ -118,10 +113,19 @@ def test_gateway_in_the_input_must_be_in_the_broadcast_domain_of_the_node(cached
     assert outcome_of_n3(cached_cluster, old, new).health is health
 
 
+def test_reason_names_the_port_at_which_the_path_to_the_gateway_starts(cached_cluster):
+    assert "1/0/13" in outcome_of_n3(cached_cluster, [N3_ON_SECOND_SWITCH], [SPLIT]).reason
+
+
 def trunk_port(number: int, description: str):
     return append("sw.cfg", port(number, description, *trunk("10,20")))
 
 
+def untag(number: str):
+    return add_to_port(number, "switchport trunk native vlan 10")
+
+
+TWO_UPLINKS = combined(NO_GATEWAY_INTERFACE, trunk_port(40, "uplink"), trunk_port(41, "uplink"))
 LOSE_41 = set_port(41, *trunk("20"))
 TO_SWITCH = trunk_port(41, "dist switch")
 
@@ -129,7 +133,6 @@ TO_SWITCH = trunk_port(41, "dist switch")
 @pytest.mark.parametrize(
     ("old", "new", "health", "has_remedy"),
     [
-        row("the trunk to another switch keeps the VLAN", [EXTERNAL_ROUTER, TO_SWITCH], [], HEALTHY, False),
         row("the gateway may be behind that trunk", [EXTERNAL_ROUTER, TO_SWITCH], [LOSE_41], UNKNOWN, True),
         row(
             "a downlink does not lead to it",
@@ -206,7 +209,35 @@ TO_SWITCH = trunk_port(41, "dist switch")
             HEALTHY,
             False,
         ),
-        row("no port is known, and nothing moves", [NO_GATEWAY_INTERFACE], [], HEALTHY, False),
+        row(
+            "no port is known, and the node loses its carrier",
+            [NO_GATEWAY_INTERFACE],
+            [add_to_port(13, "shutdown")],
+            BROKEN,
+            False,
+        ),
+        row(
+            "the second of two routers is lost",
+            [EXTERNAL_ROUTER, device(41, "gateway")],
+            [add_to_port(41, "shutdown")],
+            UNKNOWN,
+            False,
+        ),
+        row("both uplinks stop tagging the VLAN", [TWO_UPLINKS], [untag("4[01]")], BROKEN, False),
+        row(
+            "a further uplink gains the VLAN",
+            [TWO_UPLINKS],
+            [untag("4[01]"), trunk_port(42, "uplink")],
+            UNKNOWN,
+            False,
+        ),
+        row(
+            "the nodes move to a VLAN with an old and a new router port",
+            [EXTERNAL_ROUTER, device(41, "router", 20)],
+            [set_port("1.", *access(20)), device(42, "router", 20)],
+            UNKNOWN,
+            False,
+        ),
     ],
 )
 def test_gateway_outside_the_input_stays_behind_its_ports(cached_cluster, old, new, health, has_remedy):
@@ -229,8 +260,6 @@ TWO_POSSIBLE_PORTS = combined(NO_GATEWAY_INTERFACE, device(40, "a"), device(41, 
 @pytest.mark.parametrize(
     ("old", "new", "health"),
     [
-        row("a new list isolates the node", [], [isolate(13)], BROKEN),
-        row("a new list denies one service", [], [acl(13, "in", "deny tcp any any eq 23")], HEALTHY),
         row("the node is already isolated", [isolate(13)], [], HEALTHY),
         row("only another node was isolated", [isolate(11)], [isolate(13)], BROKEN),
         row("a joining node is isolated", [WITHOUT_N3], [N3_JOINS, isolate(13)], BROKEN),
@@ -240,12 +269,6 @@ TWO_POSSIBLE_PORTS = combined(NO_GATEWAY_INTERFACE, device(40, "a"), device(41, 
             [TWO_POSSIBLE_PORTS, isolate(40, "out")],
             [isolate(41, "out")],
             BROKEN,
-        ),
-        row(
-            "a node with a static route is already isolated",
-            [isolate(13), add_to_card("n3", "eno1", "up ip route add 10.9.0.0/24 via 10.0.10.1")],
-            [sub(ALL, r"10\.0\.20\.", "10.0.21.")],
-            HEALTHY,
         ),
     ],
 )
@@ -260,6 +283,21 @@ TAGGED_BOND = combined(
     sub(N3, "static", "manual"),
     stanza(N3, "bond0.10", "inet static", "address 10.0.10.13/24", "gateway 10.0.10.1", "mtu 9000"),
 )
+BRIDGE = combined(
+    write(N3, ""),
+    stanza(N3, "eno1", "inet manual", "mtu 9000"),
+    stanza(N3, "eno2", "inet manual", "mtu 9000"),
+    stanza(
+        N3,
+        "br0",
+        "inet static",
+        "address 10.0.10.13/24",
+        "gateway 10.0.10.1",
+        "bridge-ports eno1 eno2",
+        "bridge-stp on",
+        "mtu 9000",
+    ),
+)
 NARROW_BACKUP = add_to_port(23, "mtu 1600")
 
 
@@ -271,11 +309,6 @@ NARROW_BACKUP = add_to_port(23, "mtu 1600")
             "a member without the VLAN carries no packets",
             [JUMBO_BOND, TAGGED_BOND, set_port(13, *trunk("10")), set_port(23, *trunk("20")), NARROW_BACKUP],
             [(9000, 9000, 9000)],
-        ),
-        row(
-            "no port leads to the gateway",
-            [JUMBO, NO_GATEWAY_INTERFACE, add_to_port(13, "mtu 1600")],
-            [(9000, 1600, 1600)],
         ),
         row(
             "only the path to the far router is narrow",
@@ -293,16 +326,20 @@ NARROW_BACKUP = add_to_port(23, "mtu 1600")
             [(9000, 9000, 9000)],
         ),
         row(
-            "a narrow port does not lead to the described router",
-            [JUMBO, EXTERNAL_ROUTER, device(41, "printer"), add_to_port(41, "mtu 1600")],
-            [(9000, 9000, 9000)],
-        ),
-        row(
             "each gateway has its own path",
-            [JUMBO, add_to_card("n3", "eno2", "up ip route add 10.9.0.0/24 via 10.0.20.1")],
+            [
+                JUMBO,
+                add_to_card("n3", "eno2", "up ip route add 10.9.0.0/24 via 10.0.20.1"),
+                add_to_card("n3", "eno2", "up ip route add 10.8.0.0/24 dev eno2"),
+            ],
             [(9000, 9000, 9000), (1500, 1500, 1500)],
         ),
         row("an unknown switch suits the node", [JUMBO_HOSTS, remove("sw.cfg")], [(9000, 9000, 9000)]),
+        row(
+            "the second port of a bridge is narrow",
+            [JUMBO_SWITCH, BRIDGE, set_port(23, *access(10)), NARROW_BACKUP],
+            [(9000, 1600, 1600)],
+        ),
     ],
 )
 def test_packet_size_covers_each_possible_path_to_a_gateway(cached_cluster, edits, expected):

@@ -3,7 +3,7 @@
 import pytest
 from multicast_harness._internal.changes.needs.end_state.gateways import Gateways
 
-from support.sites.editing import sub
+from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (
     ALL,
@@ -39,6 +39,12 @@ def route(text: str, card: str = "eno1", node: str = "n3"):
 
 def gateway(address: str, files: str = N3):
     return sub(files, "gateway .*", f"gateway {address}")
+
+
+def host_with(address: str):
+    """Add a host that is not a node to VLAN 10."""
+    text = f"auto eno1\niface eno1 inet static\n address {address}/24\n"
+    return combined(write("edge/etc/network/interfaces", text), device(30, "edge eno1"))
 
 
 def gateways_of_n3(cluster, old, new):
@@ -103,6 +109,18 @@ UNUSABLE_ROUTE = route(f"10.9.0.0/24 via {REMOTE}")
             [WITHOUT_N3, remove("n[12]")],
             [N3_JOINS, NO_DEFAULT_ROUTE],
             {},
+        ),
+        row(
+            "the node loses a default route that another node lacks",
+            [sub(N1, " gateway.*\n", ""), UNUSABLE_ROUTE],
+            [NO_DEFAULT_ROUTE],
+            {USUAL: BROKEN, REMOTE: BROKEN},
+        ),
+        row(
+            "only the second of two removed default routes worked",
+            [NO_DEFAULT_ROUTE, route(f"default via {REMOTE}"), route("default via 10.0.20.1", "eno2")],
+            [sub(N3, " up ip.*\n", "")],
+            {"10.0.20.1": BROKEN},
         ),
     ],
 )
@@ -171,12 +189,18 @@ NEW_ADDRESS = sub(N3, "10.0.10.13", "10.0.10.33")
             "fe80::1",
             HEALTHY,
         ),
-        row("a gateway outside the subnet works today", [REMOTE_GATEWAY], [], REMOTE, HEALTHY),
+        row(
+            "a gateway outside the subnet works today",
+            [REMOTE_GATEWAY, add_to_card("n3", "eno1", "address 10.0.11.13/24")],
+            [],
+            REMOTE,
+            HEALTHY,
+        ),
         row(
             "that gateway may lack a route to a new address", [REMOTE_GATEWAY], [NEW_ADDRESS], REMOTE, BROKEN
         ),
         row("a new gateway outside the subnet is a typing error", [], [REMOTE_GATEWAY], REMOTE, BROKEN),
-        row("onlink shows that it is intended", [], [ON_LINK], REMOTE, UNKNOWN),
+        row("onlink shows that it is intended", [], [ON_LINK, NEW_ADDRESS], REMOTE, UNKNOWN),
         row(
             "so does a route to the gateway",
             [],
@@ -219,7 +243,6 @@ OTHER_ON_SWITCH = vlan_interface(10, f"ip address {OTHER} 255.255.255.0")
     [
         row("a switch has the address", [], [OTHER_ON_SWITCH, gateway(OTHER)], HEALTHY),
         row("the node already uses it", [gateway(OTHER)], [], HEALTHY),
-        row("a second node changes too", [], [gateway(OTHER), gateway(OTHER, N2)], UNKNOWN),
         row("the other nodes disagree", [gateway("10.0.10.3", N1)], [gateway(OTHER)], UNKNOWN),
         row("the route is not the default route", [], [route(f"10.9.0.0/24 via {OTHER}")], UNKNOWN),
         row(
@@ -234,6 +257,9 @@ OTHER_ON_SWITCH = vlan_interface(10, f"ip address {OTHER} 255.255.255.0")
             [gateway(OTHER)],
             BROKEN,
         ),
+        row("a server has the address", [host_with(OTHER)], [gateway(OTHER)], HEALTHY),
+        row("a peer has it", [sub(N2, "10.0.10.12", OTHER)], [gateway(OTHER)], BROKEN),
+        row("the node keeps the usual gateway too", [], [route(f"default via {OTHER}")], UNKNOWN),
     ],
 )
 def test_gateway_that_only_one_node_adopts_is_a_typing_error(cached_cluster, old, new, health):

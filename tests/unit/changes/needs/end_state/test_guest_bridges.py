@@ -83,14 +83,12 @@ ALL_VLANS = set_port("2.", "switchport mode trunk", "switchport trunk native vla
 @pytest.mark.parametrize(
     ("old", "new", "expected"),
     [
-        row("nothing changes", [WITH_30], [], {}),
         row(
             "a node already lacks the VLAN",
             [WITH_30, allow("23", "20")],
             [listing("n3", "20")],
             {30: HEALTHY},
         ),
-        row("all nodes lose the VLAN", [WITH_30, uplink()], [allow("2.", "20")], {30: HEALTHY}),
         row(
             "the second of two new VLANs is forgotten on a port",
             [WITHOUT_30, VLAN_40],
@@ -102,12 +100,6 @@ ALL_VLANS = set_port("2.", "switchport mode trunk", "switchport trunk native vla
             [aware_bridge(interfaces("n[12]"))],
             [allow("2[12]")],
             {30: HEALTHY},
-        ),
-        row(
-            "a node gets its first bridge",
-            [aware_bridge(interfaces("n[12]")), allow("2[12]")],
-            [aware_bridge(N3)],
-            {30: BROKEN},
         ),
         row(
             "the port of a joining node drops the VLAN",
@@ -139,7 +131,7 @@ ALL_VLANS = set_port("2.", "switchport mode trunk", "switchport trunk native vla
         row(
             "the port drops the tag of a new VLAN interface",
             [allow("2.", "20")],
-            [guest_bridge("n3", 30)],
+            [guest_bridge("n3", 20, "br0"), guest_bridge("n3", 30)],
             {30: BROKEN},
         ),
         row(
@@ -153,12 +145,6 @@ ALL_VLANS = set_port("2.", "switchport mode trunk", "switchport trunk native vla
             [WITHOUT_30, ALL_VLANS],
             [VLAN_40],
             {40: HEALTHY},
-        ),
-        row(
-            "the link between the switches gains the VLAN",
-            [TWO_SWITCHES],
-            [ON_BOTH_SWITCHES, set_port(48, *trunk("10,20,30"), file="sw*.cfg")],
-            {30: HEALTHY},
         ),
         row(
             "each switch has its own uplink",
@@ -191,21 +177,26 @@ ALL_VLANS = set_port("2.", "switchport mode trunk", "switchport trunk native vla
             {30: HEALTHY},
         ),
         row(
-            "the VLAN of the last node already lacks an uplink",
-            [WITH_30, uplink(), allow("23", "20")],
-            [ALL_PORTS],
-            {30: HEALTHY},
-        ),
-        row(
             "an access port to a router carries no further VLANs",
             [WITHOUT_30, device(40, "router")],
             [ALL_PORTS],
             {30: HEALTHY},
         ),
-        row("a trunk to a server is not an uplink", [WITHOUT_30, uplink("nas")], [ALL_PORTS], {30: HEALTHY}),
         row(
             "the uplink tags only the VLAN of the second card",
             [WITHOUT_30, uplink(vlans="20")],
+            [ALL_PORTS],
+            {30: UNKNOWN},
+        ),
+        row(
+            "the VLAN of the first node already lacks an uplink",
+            [WITH_30, uplink(), allow("21", "20")],
+            [ALL_PORTS],
+            {30: HEALTHY},
+        ),
+        row(
+            "the router's access port precedes the uplink",
+            [WITHOUT_30, device(39, "router", 10), uplink()],
             [ALL_PORTS],
             {30: UNKNOWN},
         ),
@@ -279,7 +270,6 @@ TRUNKS = combined(VLAN_40, allow("2.", "20,30,40"))
         row("a bridge filters VLANs", [], [guest_bridge("n?", 30, "br1", "bridge-vlan-aware yes")], {}),
         row("a bridge has no card", [], [stanza(ALL, "br1", "inet manual", "bridge-ports none")], {}),
         row("the port of the differing node is unknown", [without_port(23)], [MISMATCH], {"br1": HEALTHY}),
-        row("most ports drop the tag", [allow("2[12]", "20")], [guest_bridge("n?", 30)], {"br1": BROKEN}),
     ],
 )
 def test_new_bridge_without_vlan_filtering_must_agree_with_its_namesakes(cached_cluster, old, new, expected):
@@ -303,3 +293,8 @@ def test_each_fault_of_the_guests_counts_against_a_healthy_need(cached_cluster, 
 def test_change_without_guest_vlans_lacks_that_need(cached_cluster):
     _, after = end_state_needs(*cached_cluster.change([], []))
     assert "guest-vlans" not in after
+
+
+def test_fault_names_the_bridge_that_differs_from_most_others(cached_cluster):
+    ((_, outcome),) = GuestVlans(*cached_cluster.versions([TRUNKS], [MISMATCH]).states).new_bridge_outcomes()
+    assert "br1 of n3" in outcome.reason

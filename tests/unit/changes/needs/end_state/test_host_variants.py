@@ -98,6 +98,14 @@ def races(files: str, card: str, name: str):
         ),
         row("the port of a bridge is unknown", [races(ALL, "eno2", "vmbr1"), without_port("2.")], set()),
         row("the card has the smaller MTU", [race("eno2", "vmbr1", 1400)], set()),
+        row(
+            "the doubt concerns another setting",
+            [
+                bridged(ALL, "eno2", "vmbr1", "mtu 1600", "bridge-stp on", "bridge-stp off"),
+                add_to_card("n?", "eno2", "mtu 9000"),
+            ],
+            set(),
+        ),
     ],
 )
 def test_race_is_tolerated_only_towards_a_larger_mtu_on_known_ports(cached_cluster, edits, bridges):

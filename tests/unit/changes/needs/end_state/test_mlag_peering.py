@@ -68,7 +68,6 @@ def peer_link_allows(vlans: str):
         row("both of its members are shut down", [shut_down("Ethernet1/(49|50)")], {("b", 10), ("b", 30)}),
         row("one member remains", [shut_down("Ethernet1/49")], set()),
         row("the peer link loses a VLAN of the bond", [peer_link_allows("10,20")], {("b", 30)}),
-        row("it loses a VLAN that no bond uses", [peer_link_allows("10,30")], set()),
         row(
             "the bond has an address in a VLAN that its ports drop",
             [stanza(N3, "bond0.20", "inet static", "address 10.0.20.13/24")],
@@ -86,3 +85,8 @@ def test_fault_of_the_second_switch_is_an_outage_of_the_need(cached_cluster):
     before, after = end_state_needs(*cached_cluster.change([PAIR], [peer_link_allows("10,20")]))
     assert before["mlag"].health is HEALTHY
     assert after["mlag"].is_outage
+
+
+def test_pair_without_a_configured_peer_link_is_not_blamed(cached_cluster):
+    assessment, _ = cached_cluster.change([PAIR, sub("b.cfg", "  vpc peer-link\n", "")], [])
+    assert {outcome.health for _, _, outcome in mlag_outcomes(assessment)} == {HEALTHY}

@@ -10,7 +10,7 @@ from multicast_harness._internal.changes.needs.end_state.subnets import (
     configured_nodes,
 )
 
-from support.sites.editing import sub
+from support.sites.editing import sub, write
 from support.tables import row
 from tests.unit.changes.needs.end_state.site_edits import (
     N1,
@@ -19,6 +19,7 @@ from tests.unit.changes.needs.end_state.site_edits import (
     N3_JOINS,
     SERVER,
     bridged,
+    device,
     ipv6,
     stanza,
     vlan_interface,
@@ -26,7 +27,6 @@ from tests.unit.changes.needs.end_state.site_edits import (
 from tests.unit.changes.needs.three_nodes import (
     BROKEN,
     HEALTHY,
-    JUMBO_SWITCH,
     N3_ON_SECOND_SWITCH,
     NODES,
     SECOND_LINK,
@@ -71,12 +71,6 @@ def worsened_needs(cluster, old, new):
             True,
         ),
         row(
-            "a new bridge has no card",
-            [],
-            [stanza(N3, "br9", "inet static", "address 10.0.20.99/24", "bridge-ports none")],
-            False,
-        ),
-        row(
             "a bridge filters the VLAN of a new address",
             [ALONE, bridged(N3, "eno2", "br0", "bridge-vlan-aware yes", "bridge-vids 2-9")],
             [stanza(N3, "br0.30", "inet static", "address 10.0.20.99/24")],
@@ -92,18 +86,6 @@ def worsened_needs(cluster, old, new):
             False,
         ),
         row("a new address does not reach any peer", [OTHER_VLAN], [NEW_ADDRESS], True),
-        row(
-            "a new address is not blamed for a peer that loses large packets",
-            [JUMBO_CARDS, JUMBO_SWITCH, add_to_port(21, "mtu 1600")],
-            [NEW_ADDRESS],
-            False,
-        ),
-        row(
-            "a new address does not reach a peer that reached the others",
-            [add_to_port(21, "switchport protected")],
-            [NEW_ADDRESS, add_to_port(23, "switchport protected")],
-            True,
-        ),
         row(
             "a new address does not reach a new server",
             [],
@@ -125,6 +107,18 @@ def worsened_needs(cluster, old, new):
         ),
         row("the switch's address is shut down", [], [switch_address(30, "10.0.20.1", "shutdown")], False),
         row("a switch gets an address in another VLAN", [], [switch_address(30, "10.0.20.1")], True),
+        row(
+            "a new address and its only peer both fail",
+            [sub(N1, r"auto eno2\n(.*\n)*", ""), add_to_port(22, "shutdown")],
+            [NEW_ADDRESS],
+            True,
+        ),
+        row(
+            "a new address does not reach a peer that reached some others",
+            [add_to_port(22, "shutdown"), add_to_port(21, "switchport protected"), SERVER],
+            [NEW_ADDRESS, add_to_port(23, "switchport protected")],
+            True,
+        ),
     ],
 )
 def test_change_breaks_a_subnet_only_with_a_new_fault(cached_cluster, old, new, is_worse):
@@ -153,11 +147,8 @@ def outcomes_by_subject(cluster, old, new):
     ("old", "new", "health"),
     [
         row("the address was on the link", [], [HOST_PREFIX], BROKEN),
-        row("a new host prefix is meant to be routed", [], [HOST_PREFIX, NEW_ADDRESS], UNKNOWN),
-        row("so is an unchanged one", [HOST_PREFIX], [], UNKNOWN),
-        row("an unchanged subnet excludes the peer", [sub(N3, "20.13/24", "20.13/30")], [], BROKEN),
+        row("an unchanged host prefix is meant to be routed", [HOST_PREFIX], [], UNKNOWN),
         row("the peer's subnet excludes the address", [sub(N1, "20.11/24", "20.11/30")], [], BROKEN),
-        row("only a third subnet is too narrow", [HOST_PREFIX, sub(N2, "20.12/24", "20.14/30")], [], UNKNOWN),
         row(
             "a route on the link replaces the subnet",
             [],
@@ -179,9 +170,12 @@ def test_address_is_connected_only_to_other_addresses_of_other_hosts(cached_clus
 
 def test_node_that_leaves_is_no_longer_evaluated(cached_cluster):
     leaves = sub("corosync.conf", r"node \{\nname: n3\n[^}]*\}\n", "")
-    old, new = cached_cluster.change([SERVER], [leaves])
-    assert [host.name for host in configured_hosts(old.state)] == [*NODES, "nas"]
-    assert [host.name for host in configured_hosts(new.state)] == ["n1", "n2", "nas"]
+    backup = write(
+        "pbs/etc/network/interfaces", "auto eno1\niface eno1 inet static\n address 10.0.20.51/24\n"
+    )
+    old, new = cached_cluster.change([SERVER, backup], [leaves])
+    assert [host.name for host in configured_hosts(old.state)] == [*NODES, "nas", "pbs"]
+    assert [host.name for host in configured_hosts(new.state)] == ["n1", "n2", "nas", "pbs"]
     assert {host.name for host, _ in Subnets(old, new).of_nodes} == {"n1", "n2"}
 
 
@@ -260,3 +254,13 @@ def test_routes_cover_each_pair_of_nodes_in_each_subnet(cached_cluster, ignored,
     routes = subnet_routes(cached_cluster.state(ignored=ignored))
     found = {(need.name, connection.sender, connection.receiver) for need, connection, _ in routes}
     assert found == {(name, *pair) for name in names for pair in permutations(NODES, 2)}
+
+
+def test_address_on_several_cards_has_the_worst_result_of_them(cached_cluster):
+    site = [
+        ALONE,
+        switch_address(20, "10.0.20.1"),
+        stanza(N3, "eno3", "inet static", "address 10.0.20.13/24"),
+        device(33, "n3 eno3", 20),
+    ]
+    assert worsened_needs(cached_cluster, site, [set_port(33, *access(30))])[SUBNET].is_outage

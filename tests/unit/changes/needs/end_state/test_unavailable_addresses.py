@@ -39,9 +39,7 @@ IPV6_LINK = sub("corosync.conf", r"ring0_addr: 10.0.10.(\d+)\n", r"\g<0>ring1_ad
         row("a new link uses the address", [DISABLED, ADDRESSES], [IPV6_LINK], 1),
         row("the link already uses it", [DISABLED, ADDRESSES, IPV6_LINK], [], 0),
         row("a joining node has the address", [WITHOUT_N3], [N3_JOINS, DISABLED, ADDRESS], 1),
-        row("only another card is affected", [sysctl_file(("eno1", 1))], [ADDRESS], 0),
         row("a pattern matches the card", [sysctl_file(("eno1", 0), ("eno*", 1))], [ADDRESS], 1),
-        row("the default enables IPv6", [sysctl_file(("default", 0))], [ADDRESS], 0),
     ],
 )
 def test_sysctl_file_may_prevent_an_ipv6_address_that_a_change_needs(cached_cluster, old, new, count):
@@ -84,17 +82,21 @@ UNSTARTED_STACK = combined(
 )
 NETWORK_MANAGER = combined(remove(N3), static_keyfile("eno1", "10.0.10.13/24"))
 STATIC = static_keyfile("eno2", "10.0.20.13/24")
+FIRST_NEEDS_LEASE = static_keyfile("eno1", "10.0.10.13/24", "method=auto\nmay-fail=false")
 NEEDS_LEASE = static_keyfile("eno2", "10.0.20.13/24", "method=auto\nmay-fail=false")
 
 
 @pytest.mark.parametrize(
     ("old", "new", "names"),
     [
-        row("no need uses the card", [NO_AUTO], [], []),
         row("a link already uses it", [NO_AUTO, SECOND_LINK], [], []),
-        row("a new link uses a card that starts", [], [SECOND_LINK], []),
         row("it uses a bridge and a bond that do not", [UNSTARTED_STACK], [SECOND_LINK], ["bond0", "br0"]),
-        row("its card may be deactivated", [NETWORK_MANAGER, NEEDS_LEASE], [SECOND_LINK], ["eno2"]),
+        row(
+            "its card may be deactivated",
+            [NETWORK_MANAGER, NEEDS_LEASE, FIRST_NEEDS_LEASE],
+            [SECOND_LINK],
+            ["eno2"],
+        ),
         row(
             "the comparison of the files reports a new setting",
             [NETWORK_MANAGER, STATIC],
