@@ -119,6 +119,12 @@ def worsened_needs(cluster, old, new):
             [NEW_ADDRESS, add_to_port(23, "switchport protected")],
             True,
         ),
+        row(
+            "an address without a carrier moves to a bridge",
+            [ALONE, add_to_port(23, "shutdown")],
+            [bridged(N3, "eno2", "br0")],
+            True,
+        ),
     ],
 )
 def test_change_breaks_a_subnet_only_with_a_new_fault(cached_cluster, old, new, is_worse):
@@ -264,3 +270,9 @@ def test_address_on_several_cards_has_the_worst_result_of_them(cached_cluster):
         device(33, "n3 eno3", 20),
     ]
     assert worsened_needs(cached_cluster, site, [set_port(33, *access(30))])[SUBNET].is_outage
+
+
+def test_gateway_is_an_outage_if_only_the_last_node_loses_it(cached_cluster):
+    need = worsened_needs(cached_cluster, [], [sub(N3, " gateway.*\n", "")])["gateway:10.0.10.1"]
+    assert need.is_outage
+    assert set(need.pairs) == {("n3", "10.0.10.1")}
