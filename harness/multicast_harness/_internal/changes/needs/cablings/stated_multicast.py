@@ -168,14 +168,36 @@ def new_obstacle_to_unknown_querier(old: SiteState, state: SiteState) -> str:
     """Name a filter that begins to separate a node from a querier outside the input, or return ""."""
     before, after = multicast_members(old), multicast_members(state)
     vlans = frozenset(entry_vlans(state, after))
-    if state.switches and not querier_trunks(state, vlans):
+    trunks = querier_trunks(state, vlans)
+    if state.switches and not trunks:
         return ""
+    uplinks = [trunk for trunk in querier_trunks(old, vlans) if trunk in trunks]
     for node in sorted(before.keys() & after.keys()):
-        old_obstacles = _obstacles(old, node, before[node], vlans)
-        for message, obstacle in _obstacles(state, node, after[node], vlans).items():
-            if message not in old_obstacles:
-                return obstacle
+        compared = [(_obstacles(old, node, before[node], vlans), _obstacles(state, node, after[node], vlans))]
+        # The querier may be behind any uplink, so an earlier filter on one uplink does not excuse another.
+        for uplink in uplinks:
+            earlier = _uplink_obstacles(old, uplink, before[node])
+            compared.append((earlier, _uplink_obstacles(state, uplink, after[node])))
+        for old_obstacles, obstacles in compared:
+            for message, obstacle in obstacles.items():
+                if message not in old_obstacles:
+                    return obstacle
     return ""
+
+
+def _uplink_obstacles(state: SiteState, uplink: tuple[str, str], address: OwnAddress) -> dict[int, str]:
+    """Like ``_obstacles``, but for the access lists of a trunk or LAG whose far end is not in the input."""
+    switch, name = uplink
+    members = state.switches[switch].port(name).members or [name]
+    messages = membership_messages(address, multicast_group(state.config), _unknown_query_sources(address))
+    ports = state.switching.enabled_ports((switch, member) for member in members)
+    obstacles = {}
+    for position, (direction, packet) in enumerate(messages):
+        for port in ports:
+            acl = port.acl_in if direction is Direction.IN else port.acl_out
+            if acl is not None and denies_packet(acl.entries, packet):
+                obstacles[position] = f"the access list {acl.name}"
+    return obstacles
 
 
 def _obstacles(state: SiteState, node: str, address: OwnAddress, vlans: frozenset[int]) -> dict[int, str]:
