@@ -19,7 +19,7 @@ from multicast_harness._internal.changes.needs.cablings.stated_multicast import 
 )
 from multicast_harness._internal.site_options import MULTICAST_LOST, MULTICAST_WORKS
 
-from support.sites.editing import sub, write
+from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.cablings.partial_cabling import (
     NEXUS,
@@ -148,6 +148,12 @@ def test_restart_of_a_possible_querier_is_untested(shared_cluster, off, conditio
     assert untested_condition(old, without_power(old, off)) == condition
 
 
+def far_end_filter(direction: str, rule: str):
+    """Apply an access list to the last port of the second switch, which is its trunk."""
+    text = f"ip access-list extended filter\n {rule}\n permit ip any any\n"
+    return append("sw2.cfg", f" ip access-group filter {direction}\n{text}")
+
+
 def drops_queries_from(source: str):
     return firewall("n3", input=f"ip saddr {source} ip protocol igmp drop")
 
@@ -180,6 +186,18 @@ def drops_queries_from(source: str):
             [set_port(11, *trunk("10,20"), "switchport trunk native vlan 10")],
             acl(11, "out", "deny igmp host 10.0.10.12 any"),
             "",
+        ),
+        row(
+            "the far end of that trunk drops queries",
+            [N3_ON_SECOND_SWITCH],
+            far_end_filter("in", "deny igmp any host 224.0.0.1"),
+            "the access list filter",
+        ),
+        row(
+            "the far end drops the reports of one node",
+            [N3_ON_SECOND_SWITCH],
+            far_end_filter("out", "deny igmp host 10.0.10.13 any"),
+            "the access list filter",
         ),
     ],
 )

@@ -117,6 +117,7 @@ def second_link_through(name: str):
             "eno3 of n1",
         ),
         row("a new server gets a port that suits it", [], [QUORUM_DEVICE, without_port(9)], None),
+        row("the port of a second link is certainly in the input", [UNKNOWN_N3], [SECOND_LINK], None),
     ],
 )
 def test_new_traffic_is_doubted_if_an_unknown_port_often_rejects_it(shared_cluster, old, new, question):
@@ -273,6 +274,12 @@ SHUT_TRUNK = add_to_port(48, "shutdown")
             "the links of the port's switch are known",
             [N3_ON_SECOND_SWITCH, THIRD_SWITCH, FEEDER],
             [SHUT_SPARE],
+            None,
+        ),
+        row(
+            "the alternatives cover a node with files",
+            [ONE_CARD, NAMED_TWICE],
+            [add_to_port(23, "shutdown")],
             None,
         ),
     ],

@@ -79,6 +79,7 @@ TWO_BONDS = combined(ACTIVE_BACKUP, bond_on_n2, describe(r"n[23] eno\d"))
             [QUORUM_DEVICE, NO_QNETD_PORT, server("qnetd", "10.0.10.99")],
             ["eno1 of qnetd"],
         ),
+        row("the members of an LACP bond are known", [LACP], []),
     ],
 )
 def test_link_is_open_if_a_need_uses_it_and_its_port_is_unknown(shared_cluster, edits, titles):
