@@ -49,6 +49,8 @@ _WINDOW_S = 30
 _QUERY_CYCLE_S = 130
 """The time for which the rebooted cluster must work, so that a loss between two queries shows."""
 _PAUSE_S = 5
+_STAGGER_S = 0.25
+"""The time between the reboots of two hosts. corosync can abort if its nodes start at the same instant."""
 _OFF_S = 100
 """The time for a shutdown, which exceeds systemd's timeout for a unit that does not stop."""
 
@@ -213,7 +215,7 @@ class BootScenario:
             cables |= {near: far, far: near}
         return cables
 
-    def _steps(self) -> Iterator[tuple[int, Section]]:
+    def _steps(self) -> Iterator[tuple[float, Section]]:
         old, reloaded, rebooted, again = self.periods.values()
         if changes := self.network.changes(self.old, self.new):
             yield reloaded.start_s, {"configure": changes}
@@ -222,11 +224,12 @@ class BootScenario:
         yield reloaded.check_s, {"start_program": scripts.WATCH}
         yield rebooted.check_s, {"start_program": scripts.INSPECT}
         yield again.start_s, {"start_program": scripts.RELOAD}
-        for host in self.disks:
+        for position, host in enumerate(self.disks):
+            boot_s = rebooted.start_s + position * _STAGGER_S
             yield old.start_s, self._prepare_cards(host, {})
             yield rebooted.start_s - _OFF_S, {"shutdown": host}
-            yield rebooted.start_s, {"boot": host}
-            yield rebooted.start_s + 1, self._prepare_cards(host, self._new_names[host])
+            yield boot_s, {"boot": host}
+            yield boot_s + 1, self._prepare_cards(host, self._new_names[host])
 
     def _prepare_cards(self, host: str, new_names: Mapping[str, str]) -> Section:
         """Return the step that turns off segmentation offload and paces the token, as in a rehearsal."""
