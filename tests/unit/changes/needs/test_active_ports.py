@@ -8,7 +8,7 @@ from multicast_harness._internal.ingest.site_network.hosts import Bundling
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card
 from multicast_harness._internal.site.link_rules import Segment
 
-from support.sites.editing import append, sub
+from support.sites.editing import sub
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import (
     FIRST_CARD,
@@ -101,6 +101,12 @@ def test_spanning_tree_blocks_one_vlan_of_one_port(cached_cluster):
     assert state.switching.port_of[Card("n1", "eno1")].vlans == {10}
 
 
+def test_spanning_tree_blocks_several_vlans_of_a_port(cached_cluster):
+    outage = Outage(blocked=frozenset((port_key("sw", 13), vlan) for vlan in (10, 20)))
+    state = replace(cached_cluster.state(NATIVE_TRUNK), outage=outage)
+    assert state.switching.port_of[FIRST_CARD].vlans == set()
+
+
 @pytest.mark.parametrize(
     ("edits", "bundling", "lacp", "is_fast"),
     [
@@ -157,6 +163,13 @@ def disable_leg(name: str):
         row(
             "the inferior leg is down",
             [NARROW_LEG, LEG_WITHOUT_VLAN, disable_leg("tor-b")],
+            "tor-a",
+            {10, 20},
+            9216,
+        ),
+        row(
+            "the members have different names",
+            [sub("tor-b.cfg", "Ethernet1/3", "Ethernet1/4")],
             "tor-a",
             {10, 20},
             9216,
@@ -222,8 +235,8 @@ def test_unknown_port_carries_the_active_vlans_of_its_switch(cached_cluster, swi
     assert port.title == port.title_lacking(20) == port.narrowest_title == title
 
 
-TAGGED_SECOND_ADDRESS = append(
-    interfaces("n3"), "auto eno1.20\niface eno1.20 inet static\n address 10.0.21.13/24\n"
+TAGGED_VLAN_5 = sub(
+    interfaces("n3"), r"\A", "auto eno1.5\niface eno1.5 inet static\n address 10.0.21.13/24\n"
 )
 
 
@@ -232,8 +245,8 @@ TAGGED_SECOND_ADDRESS = append(
     [
         row("the port follows a host that tags the VLAN", [TAGGED], True, None),
         row("the port keeps its native VLAN", [TAGGED], False, 10),
-        row("the host tags only another VLAN", [TAGGED_SECOND_ADDRESS], True, 10),
-        row("the host tags both VLANs", [TAGGED, TAGGED_SECOND_ADDRESS], True, None),
+        row("the host tags only another VLAN", [TAGGED_VLAN_5], True, 10),
+        row("the host tags both VLANs", [TAGGED, TAGGED_VLAN_5], True, None),
     ],
 )
 def test_native_vlan_of_an_unknown_port(cached_cluster, edits, follows_host, untagged):

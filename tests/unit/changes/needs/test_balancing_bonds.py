@@ -33,6 +33,10 @@ BRIDGE_WITH_GUEST_CARD = combined(
     ),
     append("sw.cfg", port(33, "n3 ala0", *access(30))),
 )
+STORAGE_VLAN = combined(
+    sub(interfaces("n3"), r"\A", "auto bond0.20\niface bond0.20 inet static\n address 10.0.20.13/24\n"),
+    set_port("[12]3", *trunk("10,20"), "switchport trunk native vlan 10"),
+)
 
 
 def doubts(cluster, old, new):
@@ -43,14 +47,16 @@ def doubts(cluster, old, new):
     ("old", "new", "is_doubted"),
     [
         row("balance-tlb", [bond("balance-tlb")], [SEPARATED], True),
-        row(
-            "the members are on connected switches", [ALB], [add_to_port(11, "spanning-tree portfast")], False
-        ),
+        row("the members are on connected switches", [ALB], [split_bond("balance-alb")], False),
         row("the link between their switches fails", [split_bond("balance-alb")], [LINK_IS_DOWN], True),
         row(
             "the members of a backup bond are separated", [split_bond("active-backup")], [LINK_IS_DOWN], False
         ),
         row("another address comes first", [ALB, OTHER_ADDRESS_FIRST], [SEPARATED], True),
+        row(
+            "only the VLAN of corosync is separated", [ALB, STORAGE_VLAN], [set_port(23, *trunk("20"))], True
+        ),
+        row("only another VLAN is separated", [ALB, STORAGE_VLAN], [set_port(23, *access(10))], False),
         row("the bond is the second port of a bridge", [ALB, BRIDGE_WITH_GUEST_CARD], [SEPARATED], True),
         row(
             "a second corosync link keeps the quorum",

@@ -5,11 +5,12 @@ from multicast_harness._internal.changes.needs.dead_ends import describe_failed_
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
 from multicast_harness._internal.site.link_rules import Segment
 
-from support.sites.editing import append, sub
+from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import (
     CHAIN,
     FIRST_CARD,
+    MLAG_PAIR,
     SECOND_CARD,
     SECOND_TRUNK,
     TRUNK,
@@ -20,7 +21,15 @@ from tests.unit.changes.needs.switch_fabrics import (
     with_blocked_vlan,
     with_links,
 )
-from tests.unit.changes.needs.three_nodes import N3_ON_SECOND_SWITCH, access, add_to_port, set_port, trunk
+from tests.unit.changes.needs.three_nodes import (
+    N3_ON_SECOND_SWITCH,
+    access,
+    add_to_port,
+    port,
+    set_port,
+    switch,
+    trunk,
+)
 
 START, END = Segment("sw", "", 10), Segment("sw2", "", 10)
 LINKS = "sw:48 mid:1", "mid:2 sw2:48"
@@ -91,6 +100,20 @@ def test_lag_that_does_not_form_is_the_cause(cached_cluster):
     member = set_port(48, *TRUNK, "channel-group 1 mode active", file="sw2.cfg")
     state = cached_cluster.state(CHAIN, member, group)
     assert "runs LACP" in describe_missing_link(state.switching, START, END)
+
+
+def test_second_peer_of_an_mlag_lacks_the_vlan(cached_cluster):
+    downlink = (
+        "interface port-channel9\n  switchport mode trunk\n  vpc 9\n"
+        "interface Ethernet1/9\n  description edge\n  channel-group 9 mode active\n"
+    )
+    member = *TRUNK, "channel-group 1 mode active"
+    uplinks = port(1, "tor-a Eth1/9", *member), port(2, "tor-b Eth1/9", *member)
+    edge = write("edge.cfg", switch("edge", "interface Port-channel1\n switchport mode trunk\n", *uplinks))
+    pruned = sub("tor-b.cfg", "vlan 1,10,20", "vlan 1,20")
+    switching = cached_cluster.state(MLAG_PAIR, append("tor-?.cfg", downlink), edge, pruned).switching
+    reason = describe_missing_link(switching, Segment("edge", "", 10), Segment("tor-a", "", 10))
+    assert reason.endswith("VLAN 10 is not active on tor-b")
 
 
 def test_separate_bridges_of_one_switch_are_the_cause(cached_cluster):

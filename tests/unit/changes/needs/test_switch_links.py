@@ -104,6 +104,7 @@ def test_either_end_of_a_link_can_still_block_a_vlan(cached_cluster, name):
 def test_link_is_down_if_either_switch_is_off(cached_cluster, name):
     state = replace(cached_cluster.state(N3_ON_SECOND_SWITCH), off=frozenset({name}))
     assert state.switching.trunks == []
+    assert not state.switching.has_unknown_switch
 
 
 def trunk_lag(name: str, mode: str):
@@ -211,7 +212,7 @@ ADDRESSES = combined(
         "sw.cfg",
         "interface Loopback0\n ip address 10.9.9.9 255.255.255.255\n"
         "interface Vlan20\n ip address 10.0.20.2 255.255.255.0\n standby 1 ip 10.0.20.1\n"
-        " ipv6 address fe80::2 link-local\n ipv6 address fd00:20::2/64\n"
+        " ipv6 address fe80::2/64\n ipv6 address fd00:20::2/64\n"
         "interface Vlan30\n ip address 10.0.30.2 255.255.255.0\n shutdown\n"
         "interface Vlan40\n ip address 10.0.40.2 255.255.255.0\n"
         "interface Vlan50\n ip address dhcp\n",
@@ -227,6 +228,7 @@ ADDRESSES = combined(
     ("address", "owners"),
     [
         row("a VLAN interface", "10.0.20.3", ["sw2"]),
+        row("a further VLAN interface", "10.0.20.2", ["sw"]),
         row("a virtual gateway", "10.0.20.1", ["sw", "sw2"]),
         row("an IPv6 address", "fd00:20::2", ["sw"]),
         row("a link-local address need not be unique", "fe80::2", []),

@@ -11,9 +11,11 @@ from multicast_harness._internal.ingest.site_network.wiring import Cable, Card
 
 from support.sites.editing import append, sub, write
 from support.tables import row
+from tests.unit.changes.needs.filters.rule_sets import denying
 from tests.unit.changes.needs.switch_fabrics import (
     CHAIN,
     FIRST_CARD,
+    MLAG_PAIR,
     SECOND_CARD,
     TRUNK,
     cited_line,
@@ -64,6 +66,7 @@ def n3_has(stanzas: str, interface: str = "vmbr0"):
 
 
 TWO_UPLINKS = n3_has(" bridge-ports eno1 eno2")
+PRUNED_LEG = sub("tor-b.cfg", "allowed vlan 10,20", "allowed vlan 20")
 VXLAN = "auto vxlan5\niface vxlan5 inet manual\n vxlan-id 5\n vxlan-remoteip 10.0.20.11"
 
 
@@ -79,6 +82,13 @@ VXLAN = "auto vxlan5\niface vxlan5 inet manual\n vxlan-id 5\n vxlan-remoteip 10.
             [N3_ON_SECOND_SWITCH, set_port(48, *trunk("20"))],
             BROKEN,
             "no link carries VLAN 10",
+            "switchport trunk allowed vlan 20",
+        ),
+        row(
+            "an MLAG leg lacks the native VLAN",
+            [MLAG_PAIR, PRUNED_LEG],
+            BROKEN,
+            "on tor-b",
             "switchport trunk allowed vlan 20",
         ),
         row("a bridge without ports", [n3_has(" bridge-ports none")], BROKEN, "no network card", ""),
@@ -262,27 +272,19 @@ def test_node_without_files_may_have_the_mtu_of_its_peers(cached_cluster):
 @pytest.mark.parametrize(
     ("ports", "health"),
     [
-        row("the ports of the sender and the uplink", [("sw.cfg", 11), ("sw.cfg", 48)], BROKEN),
-        row("the ports of the uplink and the receiver", [("sw2.cfg", 48), ("sw2.cfg", 13)], BROKEN),
-        row("both ends of the link between the switches", [("sw.cfg", 48), ("sw2.cfg", 48)], HEALTHY),
+        row("two ports of the switch in the middle", [("mid.cfg", 1), ("mid.cfg", 2)], BROKEN),
+        row("both ends of a link", [("sw.cfg", 48), ("mid.cfg", 1)], HEALTHY),
     ],
 )
 def test_protected_ports_are_isolated_only_within_a_switch(cached_cluster, ports, health):
     edits = [
         sub(file, rf"^interface \S+/{number}\n", r"\g<0> switchport protected\n") for file, number in ports
     ]
-    assert evaluate(cached_cluster.state(N3_ON_SECOND_SWITCH, *edits)).health is health
-
-
-def second_list(file: str, number: int, direction: str, rule: str):
-    return combined(
-        append(file, f"ip access-list extended second\n {rule}\n permit ip any any\n"),
-        sub(file, rf"^interface \S+/{number}\n", rf"\g<0> ip access-group second {direction}\n"),
-    )
+    assert evaluate(cached_cluster.state(CHAIN, *edits)).health is health
 
 
 HARMLESS_LIST = acl(11, "in", "deny tcp any any eq 23")
-LAST_PORT_DENIES = second_list("sw2.cfg", 13, "out", "deny ip host 10.0.10.11 any")
+LAST_PORT_DENIES = denying(13, "out", "ip host 10.0.10.11 any", file="sw2.cfg")
 
 
 @pytest.mark.parametrize(
@@ -292,7 +294,7 @@ def test_access_list_on_the_last_switch_applies_after_a_harmless_one(cached_clus
     tracer = Assessment(cached_cluster.state(N3_ON_SECOND_SWITCH, HARMLESS_LIST, LAST_PORT_DENIES)).tracer
     outcome = tracer.evaluate(connection)
     assert outcome.health is tracer.reach(connection).health is BROKEN
-    assert outcome.reason.startswith("the access list second of GigabitEthernet1/0/13 on sw2")
+    assert outcome.reason.startswith("the access list list-13-out of GigabitEthernet1/0/13 on sw2")
     assert outcome.reason.endswith(ending)
 
 
@@ -371,8 +373,9 @@ def test_host_reaches_all_peers_in_a_mesh(cached_cluster, edit):
     assert [evaluate(state, in_mesh(1, peer)).health for peer in (2, 3)] == [HEALTHY, HEALTHY]
 
 
-def test_bond_with_one_direct_cable_reaches_other_hosts_through_the_switch(cached_cluster):
-    state = cached_cluster.state(BACKUP)
-    cables = {SECOND_CARD: Card("n2", "ens1"), Card("n2", "ens1"): SECOND_CARD}
+@pytest.mark.parametrize("edit", [row("a bond", BACKUP), row("a bridge", TWO_UPLINKS)])
+def test_interface_with_one_direct_cable_reaches_other_hosts_through_the_switch(cached_cluster, edit):
+    state = cached_cluster.state(edit, set_port(23, *access(10)))
+    cables = {FIRST_CARD: Card("n2", "ens1"), Card("n2", "ens1"): FIRST_CARD}
     state = replace(state, setting=replace(state.setting, direct_cables=cables))
     assert evaluate(state, FROM_N3).health is HEALTHY

@@ -57,6 +57,11 @@ def test_address_of_a_node_is_unique(cached_cluster, edits, address, health):
     assert Assessment(state).tracer.uniqueness(state.hosts["n3"], IPv4Address(address)).health is health
 
 
+def test_duplicate_address_is_a_fault_of_the_first_owner_too(cached_cluster):
+    state = cached_cluster.state(N2_TAKES_ADDRESS)
+    assert Assessment(state).tracer.uniqueness(state.hosts["n2"], SSH.destination).health is BROKEN
+
+
 def test_address_of_a_node_without_files_is_no_duplicate(cached_cluster):
     state = cached_cluster.state(N2_TAKES_ADDRESS, NO_FILES)
     assert Assessment(state).tracer.uniqueness(state.hosts["n2"], SSH.destination).health is HEALTHY

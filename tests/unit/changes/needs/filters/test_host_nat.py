@@ -148,7 +148,7 @@ MASQUERADING = combined(
         row("multicast gets the first address of the card", "10.0.20.11", "10.0.20.13", "239.1.1.1", HEALTHY),
         row("even in another subnet", "10.0.21.11", "10.0.21.13", "239.1.1.1", BROKEN),
         row("the only IPv6 address in the subnet", "fd00:20::11", "fd00:20::13", None, HEALTHY),
-        row("an IPv6 address in another subnet", "fd00:21::11", "fd00:20::13", None, BROKEN),
+        row("an IPv6 address in another subnet", "fd00:20::11", "fd00:21::13", None, BROKEN),
         row("one of two IPv6 addresses in the subnet", "fd00:21::11", "fd00:21::13", None, UNKNOWN),
         row("any IPv6 address for a routed peer", "fd00:21::21", "fd00:99::13", None, UNKNOWN),
     ],
@@ -163,3 +163,11 @@ def test_masquerading_keeps_only_the_address_that_it_selects(
         group=group and ip_address(group),
     )
     assert translate(cached_cluster.state(MASQUERADING), connection).health is health
+
+
+def test_masquerading_keeps_the_only_ipv6_address_of_a_dual_stack_card(cached_cluster):
+    gateway = append(interfaces("n1"), " gateway fd00:20::1\n")
+    masquerade = nat("n1", postrouting="masquerade")
+    state = cached_cluster.state(further_addresses("inet6", "fd00:20::11/64"), gateway, masquerade)
+    connection = replace(KNET, source=ip_address("fd00:20::11"), destination=ip_address("fd00:99::13"))
+    assert translate(state, connection).health is HEALTHY

@@ -97,6 +97,12 @@ def unfiltered(cached_cluster):
             BROKEN,
         ),
         row(
+            "the replies of HTTPS pass before a final deny entry",
+            [permit(protocol="tcp", source_ports="443"), deny(protocol="tcp", source_ports="23")],
+            REPLIES,
+            HEALTHY,
+        ),
+        row(
             "HTTPS passes before a final deny entry",
             [permit(protocol="tcp", destination_ports="443"), deny(protocol="tcp", destination_ports="23")],
             REQUESTS,

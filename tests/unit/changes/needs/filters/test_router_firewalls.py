@@ -127,7 +127,12 @@ MASQUERADE = srcnat("inner", "action=masquerade")
         ),
         row(
             "it may be diverted to the router itself",
-            [dstnat("inner", f"{MAYBE} to-addresses=10.0.30.1"), INNER_DROPS],
+            [dstnat("inner", f"{MAYBE} to-addresses=10.0.30.1"), INNER_DROPS, EDGE_DROPS],
+            {"inner": UNKNOWN, "edge": UNKNOWN},
+        ),
+        row(
+            "a drop is certain only for the old destination",
+            [dstnat("inner", f"{MAYBE} to-addresses=10.0.30.5-10.0.30.9"), INNER_DROPS],
             {"inner": UNKNOWN},
         ),
         row("the next router sees the node's address", [DROP_PRIVATE], {"edge": BROKEN}),
@@ -195,3 +200,7 @@ def test_unknown_path_may_include_each_router_between_both_ends(
     state = cached_cluster.state(SERVER_VLAN, UNRELATED_ROUTER, EDGE_ROUTER, EDGE_DROPS, SECOND_EDGE)
     request = first_packet(to(destination), IPv4Address("10.0.10.11"))
     assert healths(drops_from(state, gateway and IPv4Address(gateway), request)) == expected
+
+
+def test_router_behind_a_routing_switch_may_drop_a_connection(cached_cluster):
+    assert healths(router_drops(cached_cluster.state(SECOND_EDGE), WEB)) == {"wan": UNKNOWN}

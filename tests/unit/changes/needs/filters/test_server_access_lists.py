@@ -20,7 +20,7 @@ from multicast_harness._internal.ingest.site_network.wiring import Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.filters.rule_sets import denying
-from tests.unit.changes.needs.switch_fabrics import with_cables
+from tests.unit.changes.needs.switch_fabrics import FIRST_CARD, with_cables
 from tests.unit.changes.needs.three_nodes import (
     BROKEN,
     HEALTHY,
@@ -109,6 +109,13 @@ SERVER_VLAN_IS_DOWN = sub("sw.cfg", "^interface Vlan30\n", r"\g<0> shutdown\n")
         row("replies to the node's VLAN", [HARMLESS_LISTS, denying("Vlan10", "out", REPLIES)], REMOTE, True),
         row("requests to the server's VLAN", [HARMLESS_LISTS, OUTBOUND_LIST], ROUTED, True),
         row("replies from the server's VLAN", [denying("Vlan30", "in", REPLIES)], ROUTED, True),
+        row(
+            "the second list of the node's VLAN",
+            [INBOUND_LIST, denying("Vlan10", "out", "udp any any")],
+            REMOTE,
+            True,
+        ),
+        row("the second list of the server's VLAN", [OUTBOUND_LIST, HARMLESS_LISTS], ROUTED, True),
         row("the server is in another VLAN", [HARMLESS_LISTS, OUTBOUND_LIST], REMOTE, False),
         row("the interface of that VLAN is down", [OUTBOUND_LIST, SERVER_VLAN_IS_DOWN], ROUTED, False),
         row("the list is on a switch that is not the gateway", [OTHER_ROUTER], ROUTED, False),
@@ -231,19 +238,40 @@ def test_each_card_of_the_node_starts_a_path(cached_cluster, edits, expected):
     assert denials(state, nfs(LOCAL, sender="n3")) == expected
 
 
+def test_gateway_filters_each_vlan_that_a_bridge_enters(cached_cluster):
+    gateway = append(interfaces("n3"), " gateway 10.0.10.1\n")
+    state = cached_cluster.state(BRIDGE, gateway, set_port(13, *access(20)), INBOUND_LIST)
+    assert any(denials(state, nfs(REMOTE, sender="n3")))
+
+
+def test_guessed_port_of_a_host_with_files_is_its_place(cached_cluster):
+    state = cached_cluster.state(EXTERNAL_GATEWAY, NAS_DENIED)
+    guessed = with_cables(state, {FIRST_CARD: replace(state.cables[FIRST_CARD], is_guess=True)})
+    assert denials(guessed, nfs("10.0.10.13")) == [False]
+
+
 FLOW = f"tcp:{LOCAL}:2049"
+SERVER_PORT = device(43, "server")
 FLOWS = [parse_named_flow(FLOW)]
 
 
-@pytest.mark.parametrize(("is_guess", "expected"), [(False, [False]), (True, [False, True])])
-def test_port_of_a_server_without_files_counts_unless_it_is_a_guess(cached_cluster, is_guess, expected):
-    state = cached_cluster.state(NAS, PRINTER, device(43, "server"), NAS_DENIED, flows=FLOWS)
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [
+        row("a known port", {}, [False]),
+        row("a guessed port", {"is_guess": True}, [False, True]),
+        row("an unknown port", {"port": "", "vlan": 10}, [False, False, True]),
+    ],
+)
+def test_server_without_files_may_be_anywhere_unless_its_port_is_known(cached_cluster, changes, expected):
+    state = cached_cluster.state(NAS, PRINTER, SERVER_PORT, NAS_DENIED, flows=FLOWS)
     card = Card("server", "eth0")
-    state = with_cables(state, {card: replace(state.cables[card], is_guess=is_guess)})
+    state = with_cables(state, {card: replace(state.cables[card], **changes)})
     assert denials(state, nfs(LOCAL, receiver="server")) == expected
 
 
 PRINTER_DENIED = denying(41, "out", REQUESTS)
+UNFILTERED_SWITCH = write("sw2.cfg", switch("sw2", port(1, "spare", *access(30))))
 ALL_PAIRS = [("n1", "server"), ("n2", "server"), ("n3", "server")]
 
 
@@ -259,8 +287,7 @@ ALL_PAIRS = [("n1", "server"), ("n2", "server"), ("n3", "server")]
     ],
 )
 def test_new_denial_on_a_possible_path_worsens_a_need(cached_cluster, old, new, health, pairs):
-    second_switch = write("sw2.cfg", switch("sw2"))
-    before, after = cached_cluster.change([NAS, PRINTER, second_switch, *old], new, flows=FLOWS)
+    before, after = cached_cluster.change([NAS, PRINTER, UNFILTERED_SWITCH, *old], new, flows=FLOWS)
     needs = with_new_denials(before, after)
     assert faults(after.needs) == {}
     assert faults(needs) == ({FLOW: health} if pairs else {})
