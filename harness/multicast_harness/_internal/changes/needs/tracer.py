@@ -176,7 +176,8 @@ class Tracer:
         if is_symmetric:
             variants.append(replace(request, state=ConntrackState.ESTABLISHED))
         self._check_firewalls(sender, receiver, forward_path, variants)
-        if connection.protocol == TCP:
+        # A client of a UDP service awaits a reply. Corosync and tunnels send one way, from a fixed address.
+        if connection.protocol == TCP or (connection.protocol == UDP and connection.source is None):
             self._check_firewalls(receiver, sender, return_path, [reply])
             self._check_firewalls(
                 sender, receiver, forward_path, [replace(request, state=ConntrackState.ESTABLISHED)]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection
-from multicast_harness._internal.net.protocols.firewall.packet import UDP
+from multicast_harness._internal.net.protocols.firewall.packet import UDP, VRRP
 
 from support.sites.editing import append, sub, write
 from support.tables import row
@@ -25,7 +25,8 @@ from tests.unit.changes.needs.three_nodes import (
 )
 
 SSH = Connection(sender="n1", receiver="n3", destination=IPv4Address("10.0.10.13"), port=22)
-UDPU = replace(SSH, protocol=UDP, port=5405)
+DNS = replace(SSH, protocol=UDP, port=53)
+UDPU = replace(DNS, port=5405, source=IPv4Address("10.0.10.11"))
 KNET = replace(UDPU, source_port=5405)
 STATEFUL = firewall("n3", input="ct state established accept\ndrop")
 UNCERTAIN = firewall("n3", input="meta cpu 1 drop")
@@ -66,7 +67,11 @@ SILENT = firewall("n3", output="drop")
             False,
         ),
         row("corosync's datagrams get no replies", UDPU, SILENT, HEALTHY, False),
-        row("TCP needs replies", SSH, SILENT, BROKEN, False),
+        row("unicast VRRP gets no replies", replace(SSH, protocol=VRRP), SILENT, HEALTHY, False),
+        row("TCP needs replies", replace(SSH, source=UDPU.source), SILENT, BROKEN, False),
+        row("a UDP service needs replies", DNS, SILENT, BROKEN, False),
+        row("the client drops these replies", DNS, firewall("n1", input="udp sport 53 drop"), BROKEN, False),
+        row("the client accepts them", DNS, firewall("n1", input="ct state new drop"), HEALTHY, False),
         row("the rule names the card", SSH, firewall("n3", input="iifname eno1 drop"), BROKEN, False),
         row("the rule names another card", SSH, firewall("n3", input="iifname eno2 drop"), HEALTHY, False),
     ],
