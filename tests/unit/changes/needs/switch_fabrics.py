@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.changes.needs.switching import Outage, PortKey
+from multicast_harness._internal.ingest.configs.read import read_all
 from multicast_harness._internal.ingest.site_network.wiring import Cable, Card, SwitchLink
 
-from support.sites.editing import Edit, append, sub, write
+from support.sites.editing import Edit, Files, append, sub, write
 from tests.unit.changes.needs.three_nodes import (
     N3_ON_SECOND_SWITCH,
     access,
@@ -111,6 +114,26 @@ set name=crs
     ),
 )
 """A RouterOS switch with n3 on one bridge, and the other nodes on another."""
+
+
+def with_switch_edits(state: SiteState, *edits: Edit) -> SiteState:
+    """Return a state with edited switch configurations and the same cables, without loading a whole site."""
+    switches = dict(state.switches)
+    with TemporaryDirectory() as folder:
+        files = Files(Path(folder))
+        originals = {}
+        for name, each in switches.items():
+            source = Path(each.configuration.coverage.source)
+            originals[name] = source.name, source.read_text()
+            files.write(*originals[name])
+        for edit in edits:
+            edit(files)
+        for name, (file, original) in originals.items():
+            text = files.read(file)
+            if text != original:
+                (configuration,) = read_all(text, file)
+                switches[name] = replace(switches[name], configuration=configuration)
+    return replace(state, switches=switches)
 
 
 def with_cables(state: SiteState, cables: dict[Card, Cable]) -> SiteState:

@@ -19,6 +19,7 @@ from tests.unit.changes.needs.switch_fabrics import (
     port_key,
     with_blocked_vlan,
     with_cables,
+    with_switch_edits,
 )
 from tests.unit.changes.needs.three_nodes import (
     add_to_port,
@@ -63,7 +64,7 @@ def test_card_without_a_carrier_has_a_reason_instead_of_a_port(cached_cluster, c
     ],
 )
 def test_reason_cites_the_interface_that_is_shut_down(cached_cluster, edit, name, dark):
-    state = cached_cluster.state(LACP, ACTIVE_LAG, edit)
+    state = with_switch_edits(cached_cluster.state(LACP, ACTIVE_LAG), edit)
     reason = state.switching.dark[FIRST_CARD]
     assert state.switching.dark.keys() == dark
     assert reason.startswith(f"{name} on sw")
@@ -71,7 +72,9 @@ def test_reason_cites_the_interface_that_is_shut_down(cached_cluster, edit, name
 
 
 def test_enabled_ports_combine_a_lag_and_omit_a_disabled_port(cached_cluster):
-    switching = cached_cluster.state(LACP, ACTIVE_LAG, add_to_port(12, "shutdown")).switching
+    switching = with_switch_edits(
+        cached_cluster.state(LACP, ACTIVE_LAG), add_to_port(12, "shutdown")
+    ).switching
     ports = switching.enabled_ports(port_key("sw", number) for number in (11, 12, 13, 23))
     assert [(port.key, len(port.members)) for port in ports] == [
         (port_key("sw", 11), 1),
@@ -184,7 +187,7 @@ def test_mlag_is_one_port_that_carries_what_all_working_legs_carry(cached_cluste
 
 
 def test_mlag_names_the_leg_that_causes_a_limit(cached_cluster):
-    state = cached_cluster.state(MLAG_PAIR, NARROW_LEG, LEG_WITHOUT_VLAN)
+    state = with_switch_edits(cached_cluster.state(MLAG_PAIR), NARROW_LEG, LEG_WITHOUT_VLAN)
     port = state.switching.port_of[FIRST_CARD]
     assert port.title == port.title_on("tor-a") == port.title_on("core") == "port-channel3 on tor-a"
     assert port.narrowest_title == port.title_on("tor-b") == "port-channel3 on tor-b"
@@ -209,7 +212,7 @@ def test_port_outside_an_mlag_belongs_to_its_own_peer(cached_cluster):
     [row("one passive leg", "tor-a.cfg", "active"), row("two passive legs", "tor-?.cfg", "passive")],
 )
 def test_mlag_is_active_if_either_leg_is(cached_cluster, files, lacp):
-    state = cached_cluster.state(MLAG_PAIR, sub(files, "3 mode active", "3 mode passive"))
+    state = with_switch_edits(cached_cluster.state(MLAG_PAIR), sub(files, "3 mode active", "3 mode passive"))
     assert state.switching.port_of[FIRST_CARD].lacp == lacp
 
 

@@ -20,6 +20,7 @@ from tests.unit.changes.needs.switch_fabrics import (
     split_bond,
     with_blocked_vlan,
     with_links,
+    with_switch_edits,
 )
 from tests.unit.changes.needs.three_nodes import (
     N3_ON_SECOND_SWITCH,
@@ -38,6 +39,7 @@ FIRST_PORT_LACKS_VLAN = set_port(48, *trunk("20"))
 LAST_PORT_LACKS_VLAN = set_port(48, *trunk("20"), file="sw2.cfg")
 FIRST_PORT_IS_DOWN = add_to_port(48, "shutdown")
 LAST_PORT_IS_DOWN = set_port(48, "shutdown", file="sw2.cfg")
+SPLIT_BOND = split_bond("active-backup")
 ALLOWED = "switchport trunk allowed vlan 20"
 
 
@@ -57,7 +59,7 @@ ALLOWED = "switchport trunk allowed vlan 20"
     ],
 )
 def test_cause_of_a_missing_link(cached_cluster, edits, cause, line):
-    state = with_links(cached_cluster.state(CHAIN, *edits), *LINKS)
+    state = with_links(with_switch_edits(cached_cluster.state(CHAIN), *edits), *LINKS)
     reason = describe_missing_link(state.switching, START, END)
     assert reason.startswith(NO_LINK)
     assert cause in reason
@@ -65,7 +67,7 @@ def test_cause_of_a_missing_link(cached_cluster, edits, cause, line):
 
 
 def test_disabled_link_elsewhere_is_not_the_cause(cached_cluster):
-    state = cached_cluster.state(CHAIN, FIRST_PORT_IS_DOWN, LAST_PORT_IS_DOWN)
+    state = with_switch_edits(cached_cluster.state(CHAIN), FIRST_PORT_IS_DOWN, LAST_PORT_IS_DOWN)
     reason = describe_missing_link(with_links(state, *LINKS).switching, END, START)
     assert "on sw2 is shut down" in reason
 
@@ -90,7 +92,9 @@ def test_switches_that_no_cables_join_have_no_port_to_blame(cached_cluster, link
 
 def test_known_port_is_the_cause_on_a_link_to_a_switch_outside_the_input(cached_cluster):
     state = with_links(
-        cached_cluster.state(CHAIN, FIRST_PORT_LACKS_VLAN), f"sw:48 {STAND_IN}:", f"{STAND_IN}: sw2:48"
+        with_switch_edits(cached_cluster.state(CHAIN), FIRST_PORT_LACKS_VLAN),
+        f"sw:48 {STAND_IN}:",
+        f"{STAND_IN}: sw2:48",
     )
     assert cited_line(state, describe_missing_link(state.switching, START, END)) == ALLOWED
 
@@ -133,7 +137,7 @@ def test_separate_bridges_of_one_switch_are_the_cause(cached_cluster):
     ],
 )
 def test_cause_of_a_failed_detour(cached_cluster, edit, line):
-    state = cached_cluster.state(split_bond("active-backup"), edit)
+    state = with_switch_edits(cached_cluster.state(SPLIT_BOND), edit)
     active, standby = (state.switching.port_of[card] for card in (FIRST_CARD, SECOND_CARD))
     reason = describe_failed_detour(state.switching, standby, None, active.segment(None))
     assert reason.startswith(standby.title)

@@ -19,6 +19,7 @@ from tests.unit.changes.needs.switch_fabrics import (
     with_blocked_vlan,
     with_cables,
     with_links,
+    with_switch_edits,
 )
 from tests.unit.changes.needs.three_nodes import (
     N3_ON_SECOND_SWITCH,
@@ -63,7 +64,9 @@ def test_path_without_links(cached_cluster, start, end, keys):
 
 
 def test_domain_extends_each_segment_over_the_links_that_carry_its_vlan(cached_cluster):
-    switching = cached_cluster.state(CHAIN, set_port(2, *trunk("10"), file="mid.cfg")).switching
+    switching = with_switch_edits(
+        cached_cluster.state(CHAIN), set_port(2, *trunk("10"), file="mid.cfg")
+    ).switching
     domain = switching.domain([segment("sw"), segment("sw", 20), segment("sw", 30)])
     assert {(each.switch, each.vlan) for each in domain} == {
         ("sw", 10),
@@ -123,8 +126,8 @@ def trunk_lag(name: str, mode: str):
     ],
 )
 def test_lag_between_switches_needs_compatible_modes(cached_cluster, near, far, fault):
-    edits = N3_ON_SECOND_SWITCH, SECOND_TRUNK, trunk_lag("sw", near), trunk_lag("sw2", far)
-    switching = cached_cluster.state(*edits).switching
+    state = cached_cluster.state(N3_ON_SECOND_SWITCH, SECOND_TRUNK)
+    switching = with_switch_edits(state, trunk_lag("sw", near), trunk_lag("sw2", far)).switching
     ((near_port, far_port),) = switching.trunks
     assert len(near_port.members) == len(far_port.members) == 2
     assert fault in near_port.fault
@@ -177,7 +180,7 @@ PORTFAST = add_to_port(11, "spanning-tree portfast")
     ],
 )
 def test_time_for_which_a_port_blocks(cached_cluster, edits, host_s, trunk_s, is_assumed):
-    switching = cached_cluster.state(CHAIN, *edits).switching
+    switching = with_switch_edits(cached_cluster.state(CHAIN), *edits).switching
     host_port, trunk_port = (switching.ports[port_key("sw", number)] for number in (11, 48))
     assert (host_port.delay_s, trunk_port.delay_s) == (host_s, trunk_s)
     assert switching.has_assumed_delay(host_port) is is_assumed
@@ -197,7 +200,9 @@ def test_only_a_connected_switch_can_be_the_root(cached_cluster, links, delay_s)
 
 
 def test_port_without_a_known_peer_is_not_delayed_by_rstp(cached_cluster):
-    (enabled,) = cached_cluster.state(CHAIN, RAPID).switching.enabled_ports([port_key("sw", 11)])
+    (enabled,) = with_switch_edits(cached_cluster.state(CHAIN), RAPID).switching.enabled_ports(
+        [port_key("sw", 11)]
+    )
     assert enabled.delay_s == 0
 
 

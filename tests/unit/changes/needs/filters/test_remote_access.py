@@ -18,6 +18,7 @@ from tests.unit.changes.needs.filters.rule_sets import (
     denying,
     drop,
 )
+from tests.unit.changes.needs.switch_fabrics import with_switch_edits
 from tests.unit.changes.needs.three_nodes import BROKEN, HEALTHY, UNKNOWN
 
 GATEWAY, CLIENT = IPv4Address("10.0.10.1"), IPv4Interface("10.0.10.11/24")
@@ -143,12 +144,17 @@ UDP_DROP = drop("inner", "protocol=udp")
         row("the router drops everything", [drop("inner")], BROKEN),
         row("it passes TCP", [UDP_DROP], HEALTHY),
         row("it may pass TCP", [UDP_DROP, drop("inner", "time=8h-17h,mon")], UNKNOWN),
-        row("the next router drops everything", [UDP_DROP, EDGE_ROUTER, drop("edge")], BROKEN),
+        row("the next router drops everything", [UDP_DROP, drop("edge")], BROKEN),
     ],
 )
 def test_router_that_isolates_a_node(cached_cluster, edits, health):
     assert (
-        remote_access(Assessment(cached_cluster.state(INNER_ROUTER, *edits)), "n1", GATEWAY).health is health
+        remote_access(
+            Assessment(with_switch_edits(cached_cluster.state(INNER_ROUTER, EDGE_ROUTER), *edits)),
+            "n1",
+            GATEWAY,
+        ).health
+        is health
     )
 
 

@@ -11,13 +11,18 @@ from multicast_harness._internal.changes.needs.packets import first_packet
 from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.filters.rule_sets import EDGE_ROUTER, INNER_ROUTER, drop, router, rules
-from tests.unit.changes.needs.switch_fabrics import cited_line
+from tests.unit.changes.needs.switch_fabrics import cited_line, with_switch_edits
 from tests.unit.changes.needs.three_nodes import BROKEN, UNKNOWN, combined
 
 WEB = Connection(sender="n1", receiver="", destination=IPv4Address("203.0.114.1"), port=443)
 ROUTERS = combined(INNER_ROUTER, EDGE_ROUTER)
 INNER_DROPS, EDGE_DROPS = drop("inner"), drop("edge")
 MAYBE = "time=8h-17h,mon"
+
+
+@pytest.fixture(scope="module")
+def routed(cached_cluster):
+    return cached_cluster.state(ROUTERS)
 
 
 def to(address: str) -> Connection:
@@ -49,8 +54,8 @@ def healths(drops):
         row("multicast is not routed", [INNER_DROPS], replace(WEB, group=IPv4Address("239.1.1.1")), {}),
     ],
 )
-def test_routers_on_a_known_path(cached_cluster, edits, connection, expected):
-    assert healths(router_drops(cached_cluster.state(ROUTERS, *edits), connection)) == expected
+def test_routers_on_a_known_path(routed, edits, connection, expected):
+    assert healths(router_drops(with_switch_edits(routed, *edits), connection)) == expected
 
 
 def test_host_without_a_route_reaches_no_router(cached_cluster):
@@ -59,15 +64,15 @@ def test_host_without_a_route_reaches_no_router(cached_cluster):
 
 
 @pytest.mark.parametrize(("source", "expected"), [(None, {}), ("10.0.20.11", {"inner": BROKEN})])
-def test_rule_matches_the_source_address_of_a_connection(cached_cluster, source, expected):
+def test_rule_matches_the_source_address_of_a_connection(routed, source, expected):
     route = rules("inner", "route", "dst-address=10.0.20.0/24 gateway=10.0.10.11")
-    state = cached_cluster.state(ROUTERS, route, drop("inner", "src-address=10.0.20.0/24"))
+    state = with_switch_edits(routed, route, drop("inner", "src-address=10.0.20.0/24"))
     assert healths(router_drops(state, replace(WEB, source=source and IPv4Address(source)))) == expected
 
 
 @pytest.mark.parametrize(("match", "verb"), [("protocol=tcp", "drops"), (MAYBE, "may drop")])
-def test_drop_cites_its_rule(cached_cluster, match, verb):
-    state = cached_cluster.state(ROUTERS, drop("inner", match))
+def test_drop_cites_its_rule(routed, match, verb):
+    state = with_switch_edits(routed, drop("inner", match))
     reason = router_drops(state, WEB)["inner"].reason
     assert f"inner {verb} TCP port 443" in reason
     assert cited_line(state, reason).endswith(match)
@@ -79,9 +84,9 @@ def test_each_router_with_the_gateway_address_is_on_the_path(cached_cluster):
     assert healths(router_drops(state, WEB)) == {"inner": BROKEN, "spare": BROKEN}
 
 
-def test_routing_loop_ends_the_trace(cached_cluster):
+def test_routing_loop_ends_the_trace(routed):
     loop = sub("edge.rsc", "gateway=198.51.100.1", "gateway=10.1.0.1")
-    assert healths(router_drops(cached_cluster.state(ROUTERS, loop, INNER_DROPS), WEB)) == {"inner": BROKEN}
+    assert healths(router_drops(with_switch_edits(routed, loop, INNER_DROPS), WEB)) == {"inner": BROKEN}
 
 
 def dstnat(name: str, settings: str):
@@ -149,8 +154,8 @@ MASQUERADE = srcnat("inner", "action=masquerade")
         ),
     ],
 )
-def test_nat_rules_decide_which_packets_the_filters_see(cached_cluster, edits, expected):
-    assert healths(router_drops(cached_cluster.state(ROUTERS, *edits), WEB)) == expected
+def test_nat_rules_decide_which_packets_the_filters_see(routed, edits, expected):
+    assert healths(router_drops(with_switch_edits(routed, *edits), WEB)) == expected
 
 
 OTHERS_ARE_MASQUERADED = srcnat("edge", "action=masquerade src-address=10.0.30.0/24")
@@ -165,10 +170,8 @@ OTHERS_ARE_MASQUERADED = srcnat("edge", "action=masquerade src-address=10.0.30.0
         row("a public source", "203.0.115.11", "203.0.114.1", {}),
     ],
 )
-def test_private_address_needs_source_nat_to_reach_the_internet(
-    cached_cluster, source, destination, expected
-):
-    state = cached_cluster.state(ROUTERS, OTHERS_ARE_MASQUERADED)
+def test_private_address_needs_source_nat_to_reach_the_internet(routed, source, destination, expected):
+    state = with_switch_edits(routed, OTHERS_ARE_MASQUERADED)
     request = first_packet(to(destination), IPv4Address(source))
     assert healths(drops_from(state, IPv4Address("10.1.0.2"), request)) == expected
 

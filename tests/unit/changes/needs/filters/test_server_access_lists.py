@@ -20,7 +20,7 @@ from multicast_harness._internal.ingest.site_network.wiring import Card
 from support.sites.editing import append, sub, write
 from support.tables import row
 from tests.unit.changes.needs.filters.rule_sets import denying
-from tests.unit.changes.needs.switch_fabrics import FIRST_CARD, with_cables
+from tests.unit.changes.needs.switch_fabrics import FIRST_CARD, with_cables, with_switch_edits
 from tests.unit.changes.needs.three_nodes import (
     BROKEN,
     HEALTHY,
@@ -29,7 +29,6 @@ from tests.unit.changes.needs.three_nodes import (
     UNKNOWN,
     WITHOUT_N3,
     access,
-    add_to_card,
     bond,
     combined,
     faults,
@@ -76,27 +75,26 @@ NAS_DENIED, UPLINK_DENIED = denying(40, "out", REQUESTS), denying(42, "out", REQ
     ],
 )
 def test_direction_of_a_list_on_the_path_to_a_server(cached_cluster, edit, is_denied):
-    state = cached_cluster.state(DEVICES, denying(12, "in", "ip any any"), edit)
+    state = with_switch_edits(cached_cluster.state(DEVICES), denying(12, "in", "ip any any"), edit)
     assert denials(state, nfs(LOCAL)) == [is_denied]
 
 
 def test_one_list_among_several_is_enough(cached_cluster):
     harmless = [denying(11, direction, "udp any any") for direction in ("in", "out")]
-    state = cached_cluster.state(DEVICES, *harmless, NAS_DENIED)
+    state = with_switch_edits(cached_cluster.state(DEVICES), *harmless, NAS_DENIED)
     assert denials(state, nfs(LOCAL)) == [True]
     assert [len(filters) for filters in filters_by_path(Assessment(state), nfs(LOCAL))] == [3]
 
 
 INBOUND_LIST, OUTBOUND_LIST = denying("Vlan10", "in", REQUESTS), denying("Vlan30", "out", REQUESTS)
 HARMLESS_LISTS = combined(denying("Vlan10", "in", "udp any any"), denying("Vlan30", "in", "udp any any"))
-OTHER_ROUTER = combined(
-    write("core.cfg", switch("core", "interface Vlan30\n ip address 10.0.30.2 255.255.255.0\n")),
-    denying("Vlan30", "out", REQUESTS, file="core.cfg"),
+CORE = write("core.cfg", switch("core", "interface Vlan30\n ip address 10.0.30.2 255.255.255.0\n"))
+CORE_DENIES = denying("Vlan30", "out", REQUESTS, file="core.cfg")
+STATIC_ROUTES = append(
+    interfaces("n1"), " up ip route add 10.0.21.0/24 dev eno2\n up ip route add 10.8.0.0/16 via 10.0.20.1\n"
 )
 SECOND_GATEWAY = combined(
     append("sw.cfg", "interface Vlan20\n ip address 10.0.20.1 255.255.255.0\n"),
-    add_to_card("n1", "eno2", "up ip route add 10.0.21.0/24 dev eno2"),
-    append(interfaces("n1"), " up ip route add 10.8.0.0/16 via 10.0.20.1\n"),
     denying("Vlan20", "in", REQUESTS),
 )
 SERVER_VLAN_IS_DOWN = sub("sw.cfg", "^interface Vlan30\n", r"\g<0> shutdown\n")
@@ -118,7 +116,7 @@ SERVER_VLAN_IS_DOWN = sub("sw.cfg", "^interface Vlan30\n", r"\g<0> shutdown\n")
         row("the second list of the server's VLAN", [OUTBOUND_LIST, HARMLESS_LISTS], ROUTED, True),
         row("the server is in another VLAN", [HARMLESS_LISTS, OUTBOUND_LIST], REMOTE, False),
         row("the interface of that VLAN is down", [OUTBOUND_LIST, SERVER_VLAN_IS_DOWN], ROUTED, False),
-        row("the list is on a switch that is not the gateway", [OTHER_ROUTER], ROUTED, False),
+        row("the list is on a switch that is not the gateway", [CORE_DENIES], ROUTED, False),
         row("the route uses a second gateway", [HARMLESS_LISTS, SECOND_GATEWAY], "10.8.0.50", True),
         row("the route does not use the second gateway", [HARMLESS_LISTS, SECOND_GATEWAY], REMOTE, False),
         row("the gateway itself is the server", [denying("Vlan10", "out", REQUESTS)], "10.0.10.1", False),
@@ -126,7 +124,8 @@ SERVER_VLAN_IS_DOWN = sub("sw.cfg", "^interface Vlan30\n", r"\g<0> shutdown\n")
     ],
 )
 def test_list_on_a_vlan_interface_of_the_gateway(cached_cluster, edits, server, is_denied):
-    assert denials(cached_cluster.state(SERVER_VLAN, *edits), nfs(server)) == [is_denied]
+    state = with_switch_edits(cached_cluster.state(SERVER_VLAN, CORE, STATIC_ROUTES), *edits)
+    assert denials(state, nfs(server)) == [is_denied]
 
 
 def test_filters_of_each_switch_that_shares_the_gateway_address(cached_cluster):
@@ -213,7 +212,10 @@ def test_possible_places_of_a_server(cached_cluster, edits, connection, expected
     ],
 )
 def test_path_to_a_host_on_another_switch(cached_cluster, edits, expected):
-    assert denials(cached_cluster.state(N3_ON_SECOND_SWITCH, *edits), nfs("10.0.10.13")) == expected
+    assert (
+        denials(with_switch_edits(cached_cluster.state(N3_ON_SECOND_SWITCH), *edits), nfs("10.0.10.13"))
+        == expected
+    )
 
 
 BRIDGE = combined(
