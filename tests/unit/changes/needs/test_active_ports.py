@@ -202,6 +202,10 @@ def test_legs_are_separate_ports_if_the_switches_are_not_peers(cached_cluster):
     assert switching.port_of[SECOND_CARD].key == ("tor-b", "port-channel3")
 
 
+def test_port_without_an_mtu_carries_standard_frames(cached_cluster):
+    assert cached_cluster.state(MLAG_PAIR).switching.port_of[Card("n1", "eno1")].mtu == 1500
+
+
 def test_port_outside_an_mlag_belongs_to_its_own_peer(cached_cluster):
     switching = cached_cluster.state(MLAG_PAIR).switching
     assert switching.key_of("tor-b", "Ethernet1/1") == ("tor-b", "Ethernet1/1")

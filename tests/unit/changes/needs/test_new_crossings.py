@@ -100,6 +100,12 @@ def test_port_is_new_although_its_switch_knows_the_traffic(cached_cluster):
     assert [each.switch_aspects for each in found.ports] == [frozenset(), frozenset()]
 
 
+def test_new_service_is_new_to_the_whole_switch(cached_cluster):
+    state = cached_cluster.state()
+    found = crossings(state, [SSH], replace(state), [replace(SSH, port=23)])
+    assert {names(each.switch_aspects) for each in found.ports} == {"protocol"}
+
+
 def test_unknown_ports_are_different_places(cached_cluster):
     unknown = dict.fromkeys((Card("n1", "eno1"), Card("n2", "eno1"), FIRST_CARD), Cable(switch="sw", vlan=10))
     state = with_cables(cached_cluster.state(), unknown)

@@ -36,8 +36,9 @@ def test_reply_exchanges_the_addresses_and_the_ports():
 
 def test_vrrp_advertisement_has_no_ports_and_the_highest_ttl():
     """RFC 5798, 5.1.1."""
-    assert (ADVERTISEMENT.destination, ADVERTISEMENT.hops) == (GROUP, 255)
-    assert (ADVERTISEMENT.source_port, ADVERTISEMENT.destination_port) == (None, None)
+    packet = first_packet(replace(SSH, protocol=VRRP, group=GROUP), CLIENT)
+    assert (packet.destination, packet.hops) == (GROUP, 255)
+    assert (packet.source_port, packet.destination_port) == (None, None)
 
 
 @pytest.mark.parametrize(

@@ -183,6 +183,7 @@ def test_time_for_which_a_port_blocks(cached_cluster, edits, host_s, trunk_s, is
     switching = with_switch_edits(cached_cluster.state(CHAIN), *edits).switching
     host_port, trunk_port = (switching.ports[port_key("sw", number)] for number in (11, 48))
     assert (host_port.delay_s, trunk_port.delay_s) == (host_s, trunk_s)
+    assert switching.ports[port_key("mid", 1)].delay_s == trunk_s
     assert switching.has_assumed_delay(host_port) is is_assumed
 
 

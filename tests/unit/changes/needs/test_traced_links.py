@@ -184,7 +184,7 @@ def test_route_lists_each_card_and_port_from_the_sender_to_the_receiver(cached_c
     ("size", "largest"), [row("any size", 0, 1500), row("small", 1400, 1400), row("fragmented", 9000, 1500)]
 )
 def test_route_has_the_largest_size_that_the_connection_uses(cached_cluster, size, largest):
-    routes = evaluate(cached_cluster.state(JUMBO_SWITCH), replace(SSH, size=size)).routes
+    routes = evaluate(cached_cluster.state(JUMBO_HOSTS), replace(SSH, size=size)).routes
     assert [route.size for route in routes] == [largest, largest]
 
 
