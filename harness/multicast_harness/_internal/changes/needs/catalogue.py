@@ -314,22 +314,37 @@ def _ceph_monitors(state: SiteState, ceph: CephConfig, nodes: Sequence[str]) -> 
 def _shared_address(state: SiteState, shared: SharedAddress) -> Need:
     """Return the VRRP advertisements between the hosts that share a virtual address."""
     need = Need(name=f"vip:{shared.address}", title=f"virtual address {shared.address}")
-    addresses = {}
+    candidates = {}
     for name, interface in shared.interfaces:
         host = state.powered_hosts.get(name)
         all_addresses = host.addresses if host else ()
-        on_interface = [address for address in all_addresses if address.interface == interface]
+        on_interface = [address.value.ip for address in all_addresses if address.interface == interface]
         if on_interface:
-            addresses[name] = on_interface[0].value.ip
+            candidates[name] = on_interface
         elif name not in state.off:
             reason = f"{name} has no active interface {interface} with an address"
             need.faults.append(ConnectionOutcome(_health_without_address(host), reason))
+    addresses = _advertising_addresses(candidates, shared.ip_version)
     for connection in _mesh(addresses, port=0):
         group = None if shared.is_unicast else _VRRP_GROUPS[connection.destination.version]
         need.connections.append(
             replace(connection, protocol=VRRP, source=addresses[connection.sender], group=group)
         )
     return need
+
+
+def _advertising_addresses(candidates: Mapping[str, Sequence[Address]], version: int) -> dict[str, Address]:
+    """Return each host's first address of an IP version, or its first address if any host lacks that version.
+
+    The model has no link-local addresses, so the other version then tests the path between the hosts.
+    """
+    selected = {}
+    for name, addresses in candidates.items():
+        matching = [address for address in addresses if address.version == version]
+        if not matching:
+            return {host: own[0] for host, own in candidates.items()}
+        selected[name] = matching[0]
+    return selected
 
 
 def _named_flow(state: SiteState, nodes: Sequence[str], flow: NamedFlow) -> Need:

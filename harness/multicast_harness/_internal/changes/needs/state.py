@@ -58,6 +58,8 @@ class SharedAddress:
     address: str
     interfaces: tuple[tuple[str, str], ...]
     is_unicast: bool = False
+    ip_version: int = 4
+    """The IP version of the advertisements. An excluded address may have the other version."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -442,14 +442,22 @@ class _Resolver:
 
     def _shared_addresses(self, site: Site) -> Iterator[SharedAddress]:
         """Yield each virtual address of keepalived once per transport, with the interfaces of its hosts."""
-        by_address: dict[tuple[str, bool], dict[str, str]] = {}
+        by_address: dict[tuple[str, bool, int], dict[str, str]] = {}
+        version_by_instance: dict[tuple[str, int], int] = {}
         for virtual in site.virtual_addresses:
             is_unicast = bool(virtual.peers)
-            interfaces = by_address.setdefault((str(virtual.address), is_unicast), {})
+            # The first address of an instance selects the IP version of its advertisements.
+            version = version_by_instance.setdefault((virtual.source, virtual.line), virtual.address.version)
+            interfaces = by_address.setdefault((str(virtual.address), is_unicast, version), {})
             for owner in owners_of(virtual.host, self._nodes):
                 interfaces[owner] = virtual.interface
-        for (address, is_unicast), interfaces in by_address.items():
-            yield SharedAddress(address=address, interfaces=tuple(interfaces.items()), is_unicast=is_unicast)
+        for (address, is_unicast, version), interfaces in by_address.items():
+            yield SharedAddress(
+                address=address,
+                interfaces=tuple(interfaces.items()),
+                is_unicast=is_unicast,
+                ip_version=version,
+            )
 
     def _guesses(self, state: SiteState) -> Iterator[Assumption]:
         """Yield the assumptions about the parts of the site that the input does not show."""
