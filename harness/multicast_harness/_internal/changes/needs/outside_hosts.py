@@ -10,6 +10,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host, PhysicalUplink, create_stand_in
 from multicast_harness._internal.ingest.site_network.wiring import SiteWiring
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.site.ceph import CephConfig
 from multicast_harness._internal.site.hosts import HostRoute
 from .start_state.unread_addresses import UnreadAddress, find_unread_addresses
 
@@ -60,6 +61,10 @@ class OutsideHosts:
             else:
                 unique_name = f"{name}{len(self.cards) + 1}" if name in self.cards else name
                 self.cards[unique_name] = {"eth0": ip_interface((address, subnet.prefixlen))}
+
+    def has_monitor(self, ceph: CephConfig) -> bool:
+        """Return whether a monitor has its own stand-in, or one of ``ceph`` is behind the router."""
+        return "ceph-mon" in self.cards or any(address in self.remote for address, _ in ceph.monitors)
 
     def add_gateways(self, hosts: Mapping[str, Host]) -> None:
         """Give the router the first gateway in each subnet. A second one may be a mistake."""

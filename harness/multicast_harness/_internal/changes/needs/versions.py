@@ -393,8 +393,8 @@ class _Resolver:
         # If the nodes run any monitor, an address that no node has is a fault rather than a further server.
         # The same holds if they ran the monitors in OLD.
         has_own_monitors = any(monitor in host_ips for monitor in monitors)
-        had_ceph = index != _OLD and self._old_site.ceph is not None
-        had_own_monitors = had_ceph and "ceph-mon" not in self._outside.cards
+        old_ceph = self._old_site.ceph if index != _OLD else None
+        had_own_monitors = old_ceph is not None and not self._outside.has_monitor(old_ceph)
         if not has_own_monitors and not had_own_monitors:
             for monitor in monitors:
                 yield "ceph-mon", monitor
