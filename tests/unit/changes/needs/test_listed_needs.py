@@ -216,7 +216,13 @@ def test_addresses_for_ssh(cached_cluster, edits, destinations, faults):
     assert (found, evident_faults(need)) == (destinations, faults)
 
 
-CEPH = ceph_conf("public_network = 10.0.98.0/24, 10.0.20.0/24", "mon_host = 10.0.20.11 10.0.20.12")
+def test_ssh_may_use_a_link_that_only_some_nodes_run(cached_cluster):
+    old, new = cached_cluster.versions([NO_SWITCH, NO_GATEWAYS], [SECOND_LINK]).states
+    (alternative,) = needs_of(replace(old, running={**old.running, "n3": new.config}))["ssh"].alternatives
+    assert ip_address("10.0.20.13") in {item.destination for item in alternative.connections}
+
+
+CEPH = ceph_conf("public_network = 10.0.1.0/24, 10.0.20.0/24", "mon_host = 10.0.20.11 10.0.20.12")
 UNREAD_MONITOR = write("n3/etc/frr/frr.conf", "interface lo\n ip address 10.0.20.53/32\n")
 THIRD_MONITOR = sub("ceph.conf", "10.0.20.12", "10.0.20.53")
 
