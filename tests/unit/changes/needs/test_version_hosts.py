@@ -149,6 +149,21 @@ def test_host_is_not_emptied_if_its_file_now_describes_a_switch(cached_cluster):
     assert addresses_of(state, "n3") == N3_ADDRESSES
 
 
+@pytest.mark.parametrize(
+    ("path", "new", "names", "address"),
+    [
+        row("the host has its own name", interfaces("blue"), [], "n1 n2 n3", "10.0.10.14/24"),
+        row("the file names no host", "etc/network/interfaces", [], "n1 n2 n3", "10.0.10.14/24"),
+        row("the file now belongs to a new node", "blue.txt", [FOURTH_NODE], "n1 n2 n3 n4", "10.0.10.13/24"),
+        row("another file takes over", "blue.txt", [file_of(3, "n3.txt")], "blue n1 n2 n3", "10.0.10.13/24"),
+    ],
+)
+def test_node_keeps_a_file_that_loses_its_ring_address(cached_cluster, path, new, names, address):
+    versions = [*WITHOUT_N3_FILES, file_of(3, path)], [*WITHOUT_N3_FILES, file_of(4, path), *new]
+    _, state = resolve_versions([with_paired_files(cached_cluster.site(edits)) for edits in versions]).states
+    assert (hosts_with_files(state), addresses_of(state, "n3")[0]) == (names.split(), address)
+
+
 NOT_STARTED = sub(interfaces("n3"), "^auto eno2\n", "")
 ONE_BRIDGE_ONLY = write("n3/etc/network/ifupdown2/ifupdown2.conf", "multiple_vlan_aware_bridge_support=0\n")
 FIRST_BRIDGE, SECOND_BRIDGE = (

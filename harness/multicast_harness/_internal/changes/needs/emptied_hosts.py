@@ -1,4 +1,4 @@
-"""Find the hosts whose network file no longer defines any interface after a change."""
+"""Find the hosts whose network file remains after a change, but is empty or no longer identifies them."""
 
 from __future__ import annotations
 
@@ -28,3 +28,32 @@ def emptied_hosts(
             if name and is_host(before) and not is_host(after) and not after.platform.profile:
                 emptied[name] = after
     return emptied
+
+
+def with_renumbered_nodes(
+    old: Site,
+    old_hosts: Mapping[str, Configuration],
+    new: Site,
+    new_hosts: Mapping[str, Configuration],
+    nodes: Collection[str],
+) -> dict[str, Configuration]:
+    """Return ``new_hosts``, in which a node keeps its file even if that has lost the node's ring address.
+
+    Only that address identifies a host whose name differs from the name of its node.
+    """
+    # A file with several configurations does not show which of them belongs to the node.
+    old_names = {file.member.name: file.name for file in old.files if len(file.configurations) == 1}
+    successors = {file.name: file.configurations[0] for file in new.files if len(file.configurations) == 1}
+    names_by_source = {host.coverage.source: name for name, host in new_hosts.items()}
+    hosts = dict(new_hosts)
+    for node, before in old_hosts.items():
+        if node not in nodes or node in new_hosts:
+            continue
+        after = successors.get(old_names.get(before.coverage.source, ""))
+        if after is None or not is_host(after):
+            continue
+        own_name = names_by_source.get(after.coverage.source, "")
+        if own_name not in nodes:
+            hosts.pop(own_name, None)
+            hosts[node] = after
+    return hosts

@@ -42,7 +42,7 @@ from multicast_harness._internal.site.neighbours import DiscoveredNeighbour
 from multicast_harness._internal.site.scripts.kernel_commands import KernelCommand
 from .card_names import renamed_cards
 from .cluster_versions import resolve_clusters, version_assumptions
-from .emptied_hosts import emptied_hosts
+from .emptied_hosts import emptied_hosts, with_renumbered_nodes
 from .evidence import current_card_names
 from .flows import NamedFlow, parse_named_flow
 from .outside_hosts import OutsideHosts, interface_addresses
@@ -112,6 +112,7 @@ class _Resolver:
         self._configurations = [old_hosts]
         for site in sites[_NEW:]:
             hosts = self._identify_hosts(site)
+            hosts = with_renumbered_nodes(self._old_site, old_hosts, site, hosts, self._nodes)
             self._configurations.append(hosts | emptied_hosts(self._old_site, old_hosts, site, hosts))
         self._outside = OutsideHosts()
 
