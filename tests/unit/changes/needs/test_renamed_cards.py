@@ -62,8 +62,8 @@ TWO_CARDS = card("eth0", 1) + card("eth1", 2)
         ),
         row(
             "the VLAN interfaces identify the cards",
-            card("eth0.10", 1) + card("eth1.20", 2),
-            card("eno2.10", 1) + card("eno1.20", 2),
+            card("bmc", 3) + card("eth0.10", 1) + card("eth1.20", 2),
+            card("bmc", 3) + card("eno2.10", 1) + card("eno1.20", 2),
             {},
             {"eth0": "eno2", "eth1": "eno1"},
         ),

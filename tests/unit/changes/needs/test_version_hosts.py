@@ -152,7 +152,7 @@ def test_host_is_not_emptied_if_its_file_now_describes_a_switch(cached_cluster):
 @pytest.mark.parametrize(
     ("path", "new", "names", "address"),
     [
-        row("the host has its own name", interfaces("blue"), [], "n1 n2 n3", "10.0.10.14/24"),
+        row("the host has its own name", interfaces("red"), [], "n1 n2 n3", "10.0.10.14/24"),
         row("the file names no host", "etc/network/interfaces", [], "n1 n2 n3", "10.0.10.14/24"),
         row("the file now belongs to a new node", "blue.txt", [FOURTH_NODE], "n1 n2 n3 n4", "10.0.10.13/24"),
         row("another file takes over", "blue.txt", [file_of(3, "n3.txt")], "blue n1 n2 n3", "10.0.10.13/24"),
@@ -264,7 +264,7 @@ def test_node_whose_only_address_is_mistyped_is_cabled_like_its_peers(cached_clu
 RING_LABELS = combined(
     set_port("[12]3", *access(30)),
     sub("sw.cfg", "n3 eno1", "n3 ring1"),
-    sub("sw.cfg", "n3 eno2", "n3 ring0"),
+    sub("sw.cfg", "n3 eno2", "n3"),
 )
 
 
@@ -349,19 +349,19 @@ def test_guessed_port_is_an_assumption(cached_cluster):
 
 
 def second_switch(*numbers: int, vlan: int):
-    """Move ports of n3 to a second switch, whose end of the link between the switches is unknown."""
+    """Move ports to a second switch, whose end of the link between the switches is unknown."""
     edits = [append("sw.cfg", port(48, "sw2", *trunk("10,20")))]
     ports = []
     for number in numbers:
         edits.append(sub("sw.cfg", rf"^interface GigabitEthernet1/0/{number}\n( .*\n)*", ""))
-        ports.append(port(number, f"n3 eno{number // 10}", *access(vlan)))
+        ports.append(port(number, f"n{number % 10} eno{number // 10}", *access(vlan)))
     return combined(*edits, write("sw2.cfg", switch("sw2", *ports)))
 
 
 @pytest.mark.parametrize(
     ("edits", "is_listed"),
     [
-        row("no host is on the second switch", [second_switch(vlan=20)], False),
+        row("each subnet is on one switch", [second_switch(21, 22, 23, vlan=20)], False),
         row("only the second subnet spans the switches", [second_switch(23, vlan=20)], True),
         row(
             "only the second member of a bond crosses",
