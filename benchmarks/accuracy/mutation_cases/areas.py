@@ -97,7 +97,7 @@ _BOOT_CONTROL = Topic(
 )
 _COMMAND_TRACE = Topic(
     sources=("rollouts/boot_check/command_trace", "site/scripts/file_commands", "site/scripts/shell_syntax"),
-    tests=("tests/unit/rollouts/boot_check", "tests/unit/site/test_file_commands.py"),
+    tests=("tests/unit/rollouts/boot_check", "tests/unit/site/test_script_commands.py"),
 )
 _NEEDS = Topic(
     sources=("changes/needs",),
