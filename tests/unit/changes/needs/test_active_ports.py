@@ -3,12 +3,14 @@
 from dataclasses import replace
 
 import pytest
+from multicast_harness._internal.changes.needs.assessment import Assessment
+from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.switching import Outage
 from multicast_harness._internal.ingest.site_network.hosts import Bundling
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN, Cable, Card
 from multicast_harness._internal.site.link_rules import Segment
 
-from support.sites.editing import sub
+from support.sites.editing import append, sub
 from support.tables import row
 from tests.unit.changes.needs.switch_fabrics import (
     FIRST_CARD,
@@ -194,6 +196,18 @@ def test_mlag_names_the_leg_that_causes_a_limit(cached_cluster):
     assert port.title_lacking(20).startswith("port-channel3 on tor-b")
     assert cited_line(state, port.title_lacking(20)) == "switchport trunk allowed vlan 10"
     assert port.title_lacking(10).startswith(port.title)
+
+
+@pytest.mark.parametrize("peer", ["tor-a", "tor-b"])
+def test_access_list_on_either_leg_of_an_mlag_breaks_a_need(cached_cluster, peer):
+    lines = (
+        "ip access-list no-corosync\n  deny udp any any eq 5405\n  permit ip any any\n"
+        "interface port-channel3\n  ip port access-group no-corosync in\n"
+    )
+    state = with_switch_edits(cached_cluster.state(MLAG_PAIR), append(f"{peer}.cfg", lines))
+    link = Assessment(state).needs["link0"]
+    assert link.health is Health.BROKEN
+    assert f"port-channel3 on {peer}" in link.reason
 
 
 def test_legs_are_separate_ports_if_the_switches_are_not_peers(cached_cluster):

@@ -78,10 +78,11 @@ class Leg(NamedTuple):
 
 
 class AccessList(NamedTuple):
-    """An access list that is applied to a port."""
+    """An access list that a ``switch`` applies to a port."""
 
     name: str
     entries: tuple[AclEntry, ...]
+    switch: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -107,8 +108,9 @@ class ActivePort:
     lacp: str = ""
     """The mode of a configured LAG: active, passive or off. It is empty for any other port."""
     is_fast: bool = False
-    acl_in: AccessList | None = None
-    acl_out: AccessList | None = None
+    acls_in: tuple[AccessList, ...] = ()
+    acls_out: tuple[AccessList, ...] = ()
+    """The access lists of all legs. A frame may take any leg, so it must pass all of them."""
     is_protected: bool = False
     delay_s: float = 0.0
     fault: str = ""
@@ -298,7 +300,7 @@ class Switching:
         """Combine the enabled members of a port, a LAG or an MLAG."""
         switches = self.layout.switches
         groups = {name: switches[name].group(port) for name, port in sorted(ends)}
-        # The port carries only the VLANs and the packet size that all of its parts carry.
+        # The port carries only the VLANs, the packets and the packet size that all of its parts carry.
         legs = tuple(self._leg(owner, [port for name, port in ends if name == owner]) for owner in groups)
         vlans = self._vlans.intersection(*(leg.vlans for leg in legs))
 
@@ -318,8 +320,8 @@ class Switching:
             bundling=lag_bundling(group),
             lacp=_lacp_mode(groups.values()),
             is_fast=group.lacp_rate == "fast",
-            acl_in=_access_list(switch, group.acl_in),
-            acl_out=_access_list(switch, group.acl_out),
+            acls_in=_access_lists((switches[owner], part.acl_in) for owner, part in groups.items()),
+            acls_out=_access_lists((switches[owner], part.acl_out) for owner, part in groups.items()),
             is_protected=group.protected,
             delay_s=self._forward_delay_s(switch, group, vlans, faces_host=faces_host),
             location=legs[0].location,
@@ -550,9 +552,13 @@ def _cited(location: str) -> str:
     return f" ({location})" if location else ""
 
 
-def _access_list(switch: SiteSwitch, name: str) -> AccessList | None:
-    entries = switch.device.acls.get(name)
-    return None if entries is None else AccessList(name, entries)
+def _access_lists(names: Iterable[tuple[SiteSwitch, str]]) -> tuple[AccessList, ...]:
+    """Return the access lists that some switches define under the given names."""
+    lists = []
+    for switch, name in names:
+        if name in switch.device.acls:
+            lists.append(AccessList(name, switch.device.acls[name], switch.name))
+    return tuple(lists)
 
 
 def _lacp_mode(groups: Collection[Port]) -> str:

@@ -531,7 +531,8 @@ def _check_access_lists(path: _Path, packet: Packet) -> None:
     """Require that no access list drops a packet on its path."""
     for port, acl in _access_lists(path):
         if denies_packet(acl.entries, packet):
-            reason = f"the access list {acl.name} of {port.title} denies {describe_packet(packet)}"
+            title = port.title_on(acl.switch)
+            reason = f"the access list {acl.name} of {title} denies {describe_packet(packet)}"
             if packet.destination.is_multicast:
                 reason += f" to {packet.destination}"
             raise _Undeliverable(reason, is_guess=port.is_guess)
@@ -539,8 +540,8 @@ def _check_access_lists(path: _Path, packet: Packet) -> None:
 
 def _access_lists(path: _Path) -> Iterator[tuple[ActivePort, AccessList]]:
     for ingress, egress in _hops(path.ports):
-        for port, acl in ((ingress, ingress.acl_in), (egress, egress.acl_out)):
-            if acl is not None:
+        for port, acls in ((ingress, ingress.acls_in), (egress, egress.acls_out)):
+            for acl in acls:
                 yield port, acl
 
 
@@ -562,7 +563,8 @@ def _any_service_outcome(
     packet = first_packet(connection, forward_path.source)
     for port, acl in _access_lists(forward_path):
         if denies_addresses(acl.entries, packet):
-            reason = f"the access list {acl.name} of {port.title} denies all packets to {packet.destination}"
+            title = port.title_on(acl.switch)
+            reason = f"the access list {acl.name} of {title} denies all packets to {packet.destination}"
             raise _Undeliverable(reason, is_guess=port.is_guess)
     return _unfiltered_outcome(connection, forward_path, return_path)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import chain
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.packets import denies_packet
@@ -165,13 +166,16 @@ def _unknown_query_sources(address: OwnAddress) -> tuple[Address, ...]:
 
 
 def new_obstacle_to_unknown_querier(old: SiteState, state: SiteState) -> str:
-    """Name a filter that begins to separate a node from a querier outside the input, or return ""."""
+    """Name a filter or uplink that begins to separate a node from an unknown querier, or return ""."""
     before, after = multicast_members(old), multicast_members(state)
     vlans = frozenset(entry_vlans(state, after))
-    trunks = querier_trunks(state, vlans)
+    old_trunks, trunks = querier_trunks(old, entry_vlans(old, before)), querier_trunks(state, vlans)
     if state.switches and not trunks:
-        return ""
-    uplinks = [trunk for trunk in querier_trunks(old, vlans) if trunk in trunks]
+        if not (before and old_trunks):
+            return ""
+        switch, name = old_trunks[0]
+        return f"{name} on {switch}"
+    uplinks = [trunk for trunk in old_trunks if trunk in trunks]
     for node in sorted(before.keys() & after.keys()):
         compared = [(_obstacles(old, node, before[node], vlans), _obstacles(state, node, after[node], vlans))]
         # The querier may be behind any uplink, so an earlier filter on one uplink does not excuse another.
@@ -194,9 +198,9 @@ def _uplink_obstacles(state: SiteState, uplink: tuple[str, str], address: OwnAdd
     obstacles = {}
     for position, (direction, packet) in enumerate(messages):
         for port in ports:
-            acl = port.acl_in if direction is Direction.IN else port.acl_out
-            if acl is not None and denies_packet(acl.entries, packet):
-                obstacles[position] = f"the access list {acl.name}"
+            for acl in port.acls_in if direction is Direction.IN else port.acls_out:
+                if denies_packet(acl.entries, packet):
+                    obstacles[position] = f"the access list {acl.name}"
     return obstacles
 
 
@@ -212,8 +216,8 @@ def _obstacles(state: SiteState, node: str, address: OwnAddress, vlans: frozense
         if firewall is not None and not firewall.decide(direction, packet).passes:
             obstacles[position] = f"the firewall of {node}"
         ingress, egress = (trunks, own_ports) if direction is Direction.IN else (own_ports, trunks)
-        lists = [port.acl_in for port in ingress] + [port.acl_out for port in egress]
-        for acl in lists:
-            if acl is not None and denies_packet(acl.entries, packet):
+        lists = [port.acls_in for port in ingress] + [port.acls_out for port in egress]
+        for acl in chain.from_iterable(lists):
+            if denies_packet(acl.entries, packet):
                 obstacles[position] = f"the access list {acl.name}"
     return obstacles

@@ -153,5 +153,5 @@ def _access_lists(state: SiteState, node: str) -> set[AccessList]:
     lists: set[AccessList] = set()
     for port in state.switching.ports.values():
         if not port.cards or port.cards[0].host == node:
-            lists.update(acl for acl in (port.acl_in, port.acl_out) if acl is not None)
+            lists.update(port.acls_in, port.acls_out)
     return lists

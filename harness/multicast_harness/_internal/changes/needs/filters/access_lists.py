@@ -57,8 +57,8 @@ def filters_by_path(assessment: Assessment, connection: Connection) -> Iterator[
         filters = set(at_gateway)
         for position, port in enumerate(ports):
             is_ingress = position % 2 == 0
-            for acl, is_request in ((port.acl_in, is_ingress), (port.acl_out, not is_ingress)):
-                if acl is not None:
+            for acls, is_request in ((port.acls_in, is_ingress), (port.acls_out, not is_ingress)):
+                for acl in acls:
                     filters.add((tuple(acl.entries), is_request))
         yield filters
 
