@@ -210,6 +210,15 @@ def test_access_list_on_either_leg_of_an_mlag_breaks_a_need(cached_cluster, peer
     assert f"port-channel3 on {peer}" in link.reason
 
 
+def test_permissive_access_list_of_one_mlag_peer_does_not_hide_the_other(cached_cluster):
+    lines = (
+        "ip access-list filter\n  {} ip any any\ninterface port-channel3\n  ip port access-group filter in\n"
+    )
+    edits = append("tor-a.cfg", lines.format("permit")), append("tor-b.cfg", lines.format("deny"))
+    state = with_switch_edits(cached_cluster.state(MLAG_PAIR), *edits)
+    assert Assessment(state).needs["link0"].health is Health.BROKEN
+
+
 def test_legs_are_separate_ports_if_the_switches_are_not_peers(cached_cluster):
     state = cached_cluster.state(MLAG_PAIR)
     switching = replace(state, setting=replace(state.setting, mlag_peers={})).switching

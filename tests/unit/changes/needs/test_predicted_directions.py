@@ -13,6 +13,7 @@ from tests.unit.changes.needs.health_patterns import pattern
 from tests.unit.changes.needs.multicast_sites import UDP, with_setting, without
 from tests.unit.changes.needs.three_nodes import (
     N3_ON_SECOND_SWITCH,
+    SECOND_LINK,
     access,
     add_to_card,
     add_to_port,
@@ -137,3 +138,9 @@ def test_tracked_connection_has_the_ring_address_as_its_source(cached_cluster):
     assessment = Assessment(cached_cluster.state(other_primary, N3_DROPS_N1))
     assert not assessment.membership.is_whole
     assert list(predicted_health.tracked_properties(assessment)) == []
+
+
+def test_nodes_with_one_working_link_stay_peers_while_a_third_node_is_isolated(cached_cluster):
+    state = cached_cluster.state(SECOND_LINK, add_to_port("(?:13|23|21)", "shutdown"))
+    assert prediction(state, "peers 12") is True
+    assert prediction(state, "peers 13") is False
