@@ -11,6 +11,7 @@ from multicast_harness._internal.changes.needs.end_state.limits import limit_ass
 
 from support.sites.editing import append, sub, write
 from support.tables import row
+from tests.unit.changes.needs.site_parts import keepalived_conf, vrrp_instance
 from tests.unit.changes.needs.three_nodes import (
     JUMBO_HOSTS,
     JUMBO_SWITCH,
@@ -199,6 +200,8 @@ def sysctls(*assignments: str):
         row("a sysctl disables IPv6", [sysctls("all=1")], [IPV6], {"disabled-ipv6"}),
         row("a new interface inherits the default", [sysctls("default=1")], [IPV6], {"disabled-ipv6"}),
         row("a later line enables IPv6", [sysctls("default=1", "all=1", "eno2=0")], [IPV6], set()),
+        row("VRRP uses IPv4", [keepalived_conf(vrrp_instance())], [], set()),
+        row("VRRP uses link-local IPv6", [keepalived_conf(vrrp_instance("fd00::9"))], [], {"firewall-rule"}),
         row("a new link uses a card that may be down", [NO_AUTO], [SECOND_LINK], {"interface-start"}),
     ],
 )

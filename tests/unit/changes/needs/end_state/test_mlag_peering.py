@@ -59,6 +59,10 @@ def peer_link_allows(vlans: str):
     return sub("b.cfg", "allowed vlan 10,20,30", f"allowed vlan {vlans}")
 
 
+def native_vlan(file: str, vlan: int):
+    return sub(file, "  vpc 13\n", f"  switchport trunk native vlan {vlan}\n\\g<0>")
+
+
 @pytest.mark.parametrize(
     ("new", "broken"),
     [
@@ -66,6 +70,8 @@ def peer_link_allows(vlans: str):
         row("the domains differ", [sub("b.cfg", "domain 5", "domain 6")], USED),
         row("the peer link is shut down", [shut_down("port-channel1")], {("b", 10), ("b", 30)}),
         row("both of its members are shut down", [shut_down("Ethernet1/(49|50)")], {("b", 10), ("b", 30)}),
+        row("one leg stops tagging a VLAN", [native_vlan("b.cfg", 30)], {("a", 30), ("b", 30)}),
+        row("the native VLAN of one leg is unused", [native_vlan("b.cfg", 20)], set()),
         row("one member remains", [shut_down("Ethernet1/49")], set()),
         row("the peer link loses a VLAN of the bond", [peer_link_allows("10,20")], {("b", 30)}),
         row(

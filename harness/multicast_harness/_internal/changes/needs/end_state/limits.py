@@ -37,6 +37,7 @@ def limit_assumptions(old: Assessment, new: Assessment, source: str) -> Iterator
         *unstarted_interface_limits(old, new),
         *_lone_addresses(Subnets(old, new)),
         *_filters(old.state, new.state),
+        *_link_local_advertisements(new),
     )
     for code, reason in dict.fromkeys(limits):
         yield code.assumption(file=source, reason=reason)
@@ -135,6 +136,15 @@ def _filters(old: SiteState, new: SiteState) -> Iterator[_Limit]:
             "name these services with --flow"
         )
         yield AssumptionCode.CLUSTER_TRAFFIC_ONLY, reason
+
+
+def _link_local_advertisements(assessment: Assessment) -> Iterator[_Limit]:
+    """Report each IPv6 VRRP instance that is traced with IPv4, as the model has no link-local addresses."""
+    ipv6_needs = {f"vip:{each.address}" for each in assessment.state.shared_addresses if each.ip_version == 6}
+    for need in assessment.catalogue:
+        if need.name in ipv6_needs and any(each.destination.version == 4 for each in need.connections):
+            reason = f"the IPv6 advertisements for the {need.title} are assumed to pass the filters"
+            yield AssumptionCode.FIREWALL_RULE, reason
 
 
 def _newly_filtered_nodes(old: SiteState, new: SiteState) -> Iterator[str]:

@@ -6,17 +6,18 @@ from collections.abc import Iterator
 
 from multicast_harness._internal.ingest.site_network.hosts import Exit
 from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.port_index import carried_vlans
+from multicast_harness._internal.site.port_index import carried_vlans, untagged_vlan
 from ..assessment import Assessment
 from ..delivery import ConnectionOutcome, Health
-from ..switching import outer_tag
+from ..state import SiteState
+from ..switching import ActivePort, outer_tag
 from .subnets import configured_nodes
 
 
 def mlag_outcomes(assessment: Assessment) -> Iterator[tuple[str, int, ConnectionOutcome]]:
     """Yield each switch and VLAN in which a node has an address behind two legs of an MLAG."""
     state = assessment.state
-    used: set[tuple[str, int]] = set()
+    leg_faults: dict[tuple[str, int], str] = {}
     for host in configured_nodes(state):
         paths: list[Exit] = []
         for address in host.addresses:
@@ -24,11 +25,25 @@ def mlag_outcomes(assessment: Assessment) -> Iterator[tuple[str, int, Connection
         for path in paths:
             for _, port in state.switching.carriers(host.name, path.uplink):
                 peers, vlan = {switch for switch, _ in port.members}, port.vlan(outer_tag(path))
-                if len(peers) > 1 and vlan is not None:
-                    used.update((switch, vlan) for switch in peers)
-    for name, vlan in sorted(used):
-        fault = _fault(state.switches[name], state.switches[state.setting.mlag_peers[name]], vlan)
+                if len(peers) < 2 or vlan is None:
+                    continue
+                for name in peers:
+                    leg_faults[name, vlan] = leg_faults.get((name, vlan)) or _tagging_fault(state, port, vlan)
+    for (name, vlan), leg_fault in sorted(leg_faults.items()):
+        peer = state.switches[state.setting.mlag_peers[name]]
+        fault = _fault(state.switches[name], peer, vlan) or leg_fault
         yield name, vlan, ConnectionOutcome(Health.BROKEN if fault else Health.HEALTHY, fault)
+
+
+def _tagging_fault(state: SiteState, port: ActivePort, vlan: int) -> str:
+    """Describe an MLAG whose legs disagree on whether a VLAN is tagged, or return ""."""
+    titles = {}
+    for name, member in port.members:
+        is_tagged = untagged_vlan(state.switches[name].group(member)) != vlan
+        titles[is_tagged] = port.title_on(name)
+    if len(titles) == 1:
+        return ""
+    return f"VLAN {vlan} is tagged on {titles[True]}, but untagged on {titles[False]}"
 
 
 def _fault(switch: SiteSwitch, peer: SiteSwitch, vlan: int) -> str:
