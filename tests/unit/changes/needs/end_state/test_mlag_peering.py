@@ -1,7 +1,7 @@
 """The need ``mlag``: the two switches of a node's bond must act as one (docs/reference/needs.md)."""
 
 import pytest
-from multicast_harness._internal.changes.needs.end_state.mlag_pairs import mlag_outcomes
+from multicast_harness._internal.changes.needs.end_state.mlag_pairs import mlag_outcomes, tagging_outcomes
 from multicast_harness._internal.changes.needs.end_state.results import end_state_needs
 
 from support.sites.editing import sub, write
@@ -70,8 +70,6 @@ def native_vlan(file: str, vlan: int):
         row("the domains differ", [sub("b.cfg", "domain 5", "domain 6")], USED),
         row("the peer link is shut down", [shut_down("port-channel1")], {("b", 10), ("b", 30)}),
         row("both of its members are shut down", [shut_down("Ethernet1/(49|50)")], {("b", 10), ("b", 30)}),
-        row("one leg stops tagging a VLAN", [native_vlan("b.cfg", 30)], {("a", 30), ("b", 30)}),
-        row("the native VLAN of one leg is unused", [native_vlan("b.cfg", 20)], set()),
         row("one member remains", [shut_down("Ethernet1/49")], set()),
         row("the peer link loses a VLAN of the bond", [peer_link_allows("10,20")], {("b", 30)}),
         row(
@@ -85,6 +83,23 @@ def test_pair_needs_one_domain_and_a_peer_link_for_each_vlan_of_a_bond(cached_cl
     _, after = cached_cluster.change([PAIR], new)
     found = {(switch, vlan): outcome.health for switch, vlan, outcome in mlag_outcomes(after)}
     assert found == {key: BROKEN if key in broken else HEALTHY for key in USED}
+
+
+@pytest.mark.parametrize(
+    ("native", "broken"),
+    [row("one leg stops tagging a VLAN", 30, {30}), row("the native VLAN of one leg is unused", 20, set())],
+)
+def test_both_legs_must_tag_each_vlan_of_a_bond_alike(cached_cluster, native, broken):
+    before, after = cached_cluster.change([PAIR], [native_vlan("b.cfg", native)])
+    found = {vlan: outcome.health for _, vlan, outcome in tagging_outcomes(after)}
+    assert found == {vlan: BROKEN if vlan in broken else HEALTHY for vlan in (10, 30)}
+    assert end_state_needs(before, after)[1]["mlag"].health is (BROKEN if broken else HEALTHY)
+
+
+def test_old_tagging_fault_does_not_hide_a_new_fault_of_the_peer_link(cached_cluster):
+    change = cached_cluster.change([PAIR, native_vlan("b.cfg", 30)], [peer_link_allows("10,20")])
+    before, after = end_state_needs(*change)
+    assert after["mlag"].is_worse_than(before["mlag"])
 
 
 def test_fault_of_the_second_switch_is_an_outage_of_the_need(cached_cluster):

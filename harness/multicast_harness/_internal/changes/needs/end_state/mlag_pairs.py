@@ -17,7 +17,23 @@ from .subnets import configured_nodes
 def mlag_outcomes(assessment: Assessment) -> Iterator[tuple[str, int, ConnectionOutcome]]:
     """Yield each switch and VLAN in which a node has an address behind two legs of an MLAG."""
     state = assessment.state
-    leg_faults: dict[tuple[str, int], str] = {}
+    used: set[tuple[str, int]] = set()
+    for port, vlan in _used_mlags(state):
+        used.update((switch, vlan) for switch, _ in port.members)
+    for name, vlan in sorted(used):
+        fault = _fault(state.switches[name], state.switches[state.setting.mlag_peers[name]], vlan)
+        yield name, vlan, ConnectionOutcome(Health.BROKEN if fault else Health.HEALTHY, fault)
+
+
+def tagging_outcomes(assessment: Assessment) -> Iterator[tuple[str, int, ConnectionOutcome]]:
+    """Yield the title of each MLAG of a node, each VLAN in use, and whether both legs tag it alike."""
+    for port, vlan in _used_mlags(assessment.state):
+        fault = _tagging_fault(assessment.state, port, vlan)
+        yield port.title, vlan, ConnectionOutcome(Health.BROKEN if fault else Health.HEALTHY, fault)
+
+
+def _used_mlags(state: SiteState) -> Iterator[tuple[ActivePort, int]]:
+    """Yield each port with two legs, once for each VLAN in which a node has an address behind it."""
     for host in configured_nodes(state):
         paths: list[Exit] = []
         for address in host.addresses:
@@ -25,14 +41,8 @@ def mlag_outcomes(assessment: Assessment) -> Iterator[tuple[str, int, Connection
         for path in paths:
             for _, port in state.switching.carriers(host.name, path.uplink):
                 peers, vlan = {switch for switch, _ in port.members}, port.vlan(outer_tag(path))
-                if len(peers) < 2 or vlan is None:
-                    continue
-                for name in peers:
-                    leg_faults[name, vlan] = leg_faults.get((name, vlan)) or _tagging_fault(state, port, vlan)
-    for (name, vlan), leg_fault in sorted(leg_faults.items()):
-        peer = state.switches[state.setting.mlag_peers[name]]
-        fault = _fault(state.switches[name], peer, vlan) or leg_fault
-        yield name, vlan, ConnectionOutcome(Health.BROKEN if fault else Health.HEALTHY, fault)
+                if len(peers) > 1 and vlan is not None:
+                    yield port, vlan
 
 
 def _tagging_fault(state: SiteState, port: ActivePort, vlan: int) -> str:

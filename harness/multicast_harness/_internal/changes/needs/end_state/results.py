@@ -15,7 +15,7 @@ from ..state import SiteState
 from .corosync_hosts import name_outcomes, own_token_outcomes
 from .gateways import Gateways
 from .guest_vlans import GUEST_VLANS, GuestVlans
-from .mlag_pairs import mlag_outcomes
+from .mlag_pairs import mlag_outcomes, tagging_outcomes
 from .subnets import Subnets
 
 
@@ -103,8 +103,8 @@ def _requirements(old: Assessment, current: Assessment) -> dict[str, _Requiremen
     for node, outcome in own_token_outcomes(current):
         empty = _Requirements("the token that a surviving node sends to itself")
         needs.setdefault("own-token", empty).outcomes[node, "own token"] = outcome
-    for switch, vlan, outcome in mlag_outcomes(current):
-        needs.setdefault("mlag", _Requirements("MLAG peering")).outcomes[switch, str(vlan)] = outcome
+    for place, vlan, outcome in (*mlag_outcomes(current), *tagging_outcomes(current)):
+        needs.setdefault("mlag", _Requirements("MLAG peering")).outcomes[place, str(vlan)] = outcome
     for node, outcome in current.refresh_outcomes().items():
         empty = _Requirements("refresh of the group memberships")
         needs.setdefault(MEMBERSHIPS, empty).outcomes[node, MEMBERSHIPS] = outcome
