@@ -313,7 +313,7 @@ def _ceph_monitors(state: SiteState, ceph: CephConfig, nodes: Sequence[str]) -> 
 
 def _shared_address(state: SiteState, shared: SharedAddress) -> Need:
     """Return the VRRP advertisements between the hosts that share a virtual address."""
-    need = Need(name=f"vip:{shared.address}", title=f"virtual address {shared.address}")
+    need = Need(name=shared.need_name, title=f"virtual address {shared.address}")
     candidates = {}
     for name, interface in shared.interfaces:
         host = state.powered_hosts.get(name)

@@ -61,6 +61,11 @@ class SharedAddress:
     ip_version: int = 4
     """The IP version of the advertisements. An excluded address may have the other version."""
 
+    @property
+    def need_name(self) -> str:
+        """The name of the need for the advertisements."""
+        return f"vip:{self.address}"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ForeignAddress:

@@ -6,7 +6,7 @@ model floods, which gives the result of both explanations as long as the conditi
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
@@ -29,6 +29,7 @@ from ..delivery import Connection, Health
 from ..membership_filters import membership_filter, membership_messages
 from ..multicast import MulticastDelivery
 from ..state import SiteState
+from ..switching import ActivePort
 from ..unknown_queriers import entry_vlans, querier_trunks
 from ..versions import Versions
 
@@ -177,7 +178,8 @@ def new_obstacle_to_unknown_querier(old: SiteState, state: SiteState) -> str:
         return f"{name} on {switch}"
     uplinks = [trunk for trunk in old_trunks if trunk in trunks]
     for node in sorted(before.keys() & after.keys()):
-        compared = [(_obstacles(old, node, before[node], vlans), _obstacles(state, node, after[node], vlans))]
+        earlier = _node_obstacles(old, node, before[node], vlans)
+        compared = [(earlier, _node_obstacles(state, node, after[node], vlans))]
         # The querier may be behind any uplink, so an earlier filter on one uplink does not excuse another.
         for uplink in uplinks:
             earlier = _uplink_obstacles(old, uplink, before[node])
@@ -190,27 +192,35 @@ def new_obstacle_to_unknown_querier(old: SiteState, state: SiteState) -> str:
 
 
 def _uplink_obstacles(state: SiteState, uplink: tuple[str, str], address: OwnAddress) -> dict[int, str]:
-    """Like ``_obstacles``, but for the access lists of a trunk or LAG whose far end is not in the input."""
+    """Return the obstacles on a trunk or LAG whose far end is not in the input."""
     switch, name = uplink
     members = state.switches[switch].port(name).members or [name]
-    messages = membership_messages(address, multicast_group(state.config), _unknown_query_sources(address))
-    ports = state.switching.enabled_ports((switch, member) for member in members)
-    obstacles = {}
-    for position, (direction, packet) in enumerate(messages):
-        for port in ports:
-            for acl in port.acls_in if direction is Direction.IN else port.acls_out:
-                if denies_packet(acl.entries, packet):
-                    obstacles[position] = f"the access list {acl.name}"
-    return obstacles
+    return _obstacles(state, address, state.switching.enabled_ports((switch, member) for member in members))
 
 
-def _obstacles(state: SiteState, node: str, address: OwnAddress, vlans: frozenset[int]) -> dict[int, str]:
-    """Map the position of each dropped query or report of a node to the filter that drops it."""
-    firewall = state.firewall(node)
-    messages = membership_messages(address, multicast_group(state.config), _unknown_query_sources(address))
+def _node_obstacles(
+    state: SiteState, node: str, address: OwnAddress, vlans: frozenset[int]
+) -> dict[int, str]:
+    """Return the obstacles on a node, on its ports and on the trunks between the switches."""
     ports = [port for port in state.switching.ports.values() if not vlans.isdisjoint(port.vlans)]
     own_ports = [port for port in ports if port.cards and port.cards[0].host == node]
     trunks = [port for port in ports if not port.cards and port.vlans != {port.untagged}]
+    return _obstacles(state, address, trunks, own_ports, node)
+
+
+def _obstacles(
+    state: SiteState,
+    address: OwnAddress,
+    trunks: Sequence[ActivePort],
+    own_ports: Sequence[ActivePort] = (),
+    node: str = "",
+) -> dict[int, str]:
+    """Map the position of each dropped query or report to the filter that drops it.
+
+    The filters are the access lists of the ports, and the firewall of ``node`` if one is named.
+    """
+    firewall = state.firewall(node) if node else None
+    messages = membership_messages(address, multicast_group(state.config), _unknown_query_sources(address))
     obstacles = {}
     for position, (direction, packet) in enumerate(messages):
         if firewall is not None and not firewall.decide(direction, packet).passes:

@@ -140,7 +140,7 @@ def _filters(old: SiteState, new: SiteState) -> Iterator[_Limit]:
 
 def _link_local_advertisements(assessment: Assessment) -> Iterator[_Limit]:
     """Report each IPv6 VRRP instance that is traced with IPv4, as the model has no link-local addresses."""
-    ipv6_needs = {f"vip:{each.address}" for each in assessment.state.shared_addresses if each.ip_version == 6}
+    ipv6_needs = {each.need_name for each in assessment.state.shared_addresses if each.ip_version == 6}
     for need in assessment.catalogue:
         if need.name in ipv6_needs and any(each.destination.version == 4 for each in need.connections):
             reason = f"the IPv6 advertisements for the {need.title} are assumed to pass the filters"
