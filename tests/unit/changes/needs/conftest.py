@@ -2,6 +2,7 @@
 
 import pytest
 
+from tests.unit.changes.needs.sharing_cluster import SharingCluster
 from tests.unit.changes.needs.three_nodes import CachingCluster, Cluster
 
 
@@ -15,3 +16,9 @@ def cluster(tmp_path) -> Cluster:
 def cached_cluster(tmp_path_factory) -> Cluster:
     """Like ``cluster``, for the tests of a module that do not modify the loaded sites."""
     return CachingCluster(tmp_path_factory.mktemp("cluster"))
+
+
+@pytest.fixture(scope="session")
+def shared_cluster(tmp_path_factory) -> Cluster:
+    """Like ``cached_cluster``, but the versions also share the files and the parsed form of equal devices."""
+    return SharingCluster(tmp_path_factory.mktemp("cluster"))

@@ -61,17 +61,17 @@ JUMBO_N3 = add_to_card("n3", "eno1", "mtu 9000")
         row("a joining node sends jumbo frames", [WITHOUT_N3], [N3_JOINS, JUMBO_N3], ["mtu"]),
     ],
 )
-def test_larger_packets_or_a_narrower_path_to_the_gateway_are_reported(cached_cluster, old, new, codes):
-    found = assumptions(cached_cluster, [TWO_POSSIBLE_PORTS, *old], new, "mtu", "gateway-mtu")
+def test_larger_packets_or_a_narrower_path_to_the_gateway_are_reported(shared_cluster, old, new, codes):
+    found = assumptions(shared_cluster, [TWO_POSSIBLE_PORTS, *old], new, "mtu", "gateway-mtu")
     assert [assumption.code for assumption in found] == codes
 
 
-def test_each_limit_of_a_change_is_reported(cached_cluster):
+def test_each_limit_of_a_change_is_reported(shared_cluster):
     """Only the last node has a gateway in the VLAN that loses a port."""
     route = add_to_card("n3", "eno2", "up ip route add 10.9.0.0/24 via 10.0.20.1")
     old = [route, device(40, "router", 20), device(41, "printer", 20)]
     new = [add_to_port(41, "shutdown"), JUMBO_N3]
-    found = assumptions(cached_cluster, old, new, "network-placement", "gateway-mtu")
+    found = assumptions(shared_cluster, old, new, "network-placement", "gateway-mtu")
     assert [assumption.code for assumption in found] == ["network-placement", "gateway-mtu"]
 
 
@@ -93,8 +93,8 @@ NEW_ADDRESS = sub(N3, "10.0.20.13", "10.0.20.33")
         ),
     ],
 )
-def test_other_services_are_assumed_to_pass_an_untested_filter(cached_cluster, old, new, nodes):
-    found = assumptions(cached_cluster, old, new, "cluster-traffic-only")
+def test_other_services_are_assumed_to_pass_an_untested_filter(shared_cluster, old, new, nodes):
+    found = assumptions(shared_cluster, old, new, "cluster-traffic-only")
     assert len(found) == bool(nodes)
     for assumption in found:
         assert [node for node in NODES if node in assumption.reason] == nodes.split()
@@ -125,8 +125,8 @@ SLOW_TOKEN = totem("token: 20000")
         ),
     ],
 )
-def test_blocking_port_depends_on_the_timers_of_an_unknown_root(cached_cluster, old, new, reversed_by):
-    found = assumptions(cached_cluster, old, new, "root-timers")
+def test_blocking_port_depends_on_the_timers_of_an_unknown_root(shared_cluster, old, new, reversed_by):
+    found = assumptions(shared_cluster, old, new, "root-timers")
     assert [assumption.parameter("reversed_by") for assumption in found] == reversed_by
 
 
@@ -158,9 +158,9 @@ OVS_BRIDGE = stanza(N3, "vmbr1", "inet manual", "ovs_type OVSBridge", "ovs_ports
     ],
 )
 def test_longer_forward_delay_matters_if_a_timer_outlasts_only_the_usual_one(
-    cached_cluster, new, is_decisive
+    shared_cluster, new, is_decisive
 ):
-    states = cached_cluster.versions([], new).states
+    states = shared_cluster.versions([], new).states
     assumption = root_timers_assumption(states, "corosync.conf", regains_carrier=True)
     assert bool(assumption.parameter("reversed_by")) is is_decisive
 
@@ -201,6 +201,6 @@ IGMP_VERSION = red_hat_bridge("multicast_query_interval=6000 multicast_igmp_vers
         ),
     ],
 )
-def test_changed_options_in_an_ifcfg_file_are_assumed_to_apply(cached_cluster, old, new, reversed_by):
-    found = assumptions(cached_cluster, [RED_HAT, *old], new, "uncompared-tool")
+def test_changed_options_in_an_ifcfg_file_are_assumed_to_apply(shared_cluster, old, new, reversed_by):
+    found = assumptions(shared_cluster, [RED_HAT, *old], new, "uncompared-tool")
     assert [assumption.parameter("reversed_by") for assumption in found] == reversed_by

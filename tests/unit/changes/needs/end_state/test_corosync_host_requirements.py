@@ -55,8 +55,8 @@ FIRST_NAME_ONLY = hosts_file("n2", "10.0.10.11 ring-1\n")
         ),
     ],
 )
-def test_each_member_must_resolve_each_ring_name(cached_cluster, old, new, unresolved):
-    outcomes = name_outcomes(*cached_cluster.versions(old, new).states)
+def test_each_member_must_resolve_each_ring_name(shared_cluster, old, new, unresolved):
+    outcomes = name_outcomes(*shared_cluster.versions(old, new).states)
     found = {
         (node, name): outcome.health for node, name, outcome in outcomes if outcome.health is not HEALTHY
     }
@@ -81,17 +81,17 @@ DROPS_OWN_PACKETS = firewall("n3", input='iifname "lo" drop')
         ),
     ],
 )
-def test_firewall_must_pass_the_token_that_its_node_sends_to_itself(cached_cluster, edits, expected):
-    assessment, _ = cached_cluster.change([transport("udpu"), *edits], [])
+def test_firewall_must_pass_the_token_that_its_node_sends_to_itself(shared_cluster, edits, expected):
+    assessment, _ = shared_cluster.change([transport("udpu"), *edits], [])
     assert {node: outcome.health for node, outcome in own_token_outcomes(assessment)} == expected
 
 
-def test_fault_of_the_second_firewall_breaks_the_needs_of_the_hosts(cached_cluster):
+def test_fault_of_the_second_firewall_breaks_the_needs_of_the_hosts(shared_cluster):
     site = [transport("udp"), append("sw.cfg", "ip igmp snooping querier\n")]
     firewalls = [
         firewall("n2", input="tcp dport 23 drop"),
         firewall("n1", input="tcp dport 23 drop"),
         firewall("n3", input='iifname "lo" drop\nip protocol igmp drop'),
     ]
-    _, needs = end_state_needs(*cached_cluster.change([*site, *firewalls], []))
+    _, needs = end_state_needs(*shared_cluster.change([*site, *firewalls], []))
     assert (needs["own-token"].health, needs["memberships"].health) == (BROKEN, BROKEN)

@@ -100,8 +100,8 @@ NETWORK_MANAGER = combined(remove(N3), static_keyfile("eno1", "10.0.10.13/24"), 
         ),
     ],
 )
-def test_dhcp_client_needs_a_path_to_its_server(cached_cluster, old, new, codes):
-    assert [code for code, _ in lease_limits(*cached_cluster.versions(old, new).states)] == codes
+def test_dhcp_client_needs_a_path_to_its_server(shared_cluster, old, new, codes):
+    assert [code for code, _ in lease_limits(*shared_cluster.versions(old, new).states)] == codes
 
 
 NO_IPV6 = "host-address"
@@ -145,5 +145,5 @@ def prefix(vlan: int, address: str):
         ),
     ],
 )
-def test_static_card_may_depend_on_router_advertisements(cached_cluster, old, new, codes):
-    assert {code for code, _ in default_slaac_limits(*cached_cluster.change(old, new))} == codes
+def test_static_card_may_depend_on_router_advertisements(shared_cluster, old, new, codes):
+    assert {code for code, _ in default_slaac_limits(*shared_cluster.change(old, new))} == codes

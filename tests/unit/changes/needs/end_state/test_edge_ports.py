@@ -64,8 +64,8 @@ def numbers(edges) -> list[int]:
 
 
 @pytest.fixture(scope="module")
-def state(cached_cluster):
-    return cached_cluster.state(SITE)
+def state(shared_cluster):
+    return shared_cluster.state(SITE)
 
 
 @pytest.mark.parametrize(
@@ -103,22 +103,22 @@ def test_spare_port_or_general_trunk_does_not_indicate_a_device(state):
     assert numbers(edge for edge in reached if not edges.indicates_device(edge)) == [6, 9, 31]
 
 
-def test_native_vlan_of_a_general_uplink_indicates_a_device(cached_cluster):
+def test_native_vlan_of_a_general_uplink_indicates_a_device(shared_cluster):
     uplink = append("sw.cfg", port(6, "uplink", ALL_VLANS, "switchport trunk native vlan 20"))
-    edges, (edge,) = edges_of_vlan_20(cached_cluster.state(uplink))
+    edges, (edge,) = edges_of_vlan_20(shared_cluster.state(uplink))
     assert edges.indicates_device(edge)
 
 
-def test_ports_of_the_second_switch_are_edge_ports_too(cached_cluster):
-    state = cached_cluster.state(N3_ON_SECOND_SWITCH, append("sw2.cfg", port(1, "printer", *access(20))))
+def test_ports_of_the_second_switch_are_edge_ports_too(shared_cluster):
+    state = shared_cluster.state(N3_ON_SECOND_SWITCH, append("sw2.cfg", port(1, "printer", *access(20))))
     _, reached = edges_of_vlan_20(state, trusts_descriptions=False)
     assert numbers(reached) == [1]
 
 
 @pytest.mark.parametrize(("node", "near", "far"), [("n3", "sw2.cfg", "sw.cfg"), ("n1", "sw.cfg", "sw2.cfg")])
-def test_link_to_a_routed_port_of_a_known_switch_is_an_edge_port(cached_cluster, node, near, far):
+def test_link_to_a_routed_port_of_a_known_switch_is_an_edge_port(shared_cluster, node, near, far):
     routed = set_port(48, "no switchport", "ip address 10.0.20.1 255.255.255.0", file=far)
-    state = cached_cluster.state(N3_ON_SECOND_SWITCH, routed, set_port(48, *access(20), file=near))
+    state = shared_cluster.state(N3_ON_SECOND_SWITCH, routed, set_port(48, *access(20), file=near))
     _, reached = edges_of_vlan_20(state, node)
     assert numbers(reached) == [48]
 
@@ -130,14 +130,14 @@ def test_link_to_a_routed_port_of_a_known_switch_is_an_edge_port(cached_cluster,
         row("the port drops untagged frames", set_port(1, *trunk("20")), []),
     ],
 )
-def test_device_keeps_its_link_and_its_tag_in_a_change(cached_cluster, edit, vlans):
-    old, new = cached_cluster.versions([PRINTER], [edit]).states
+def test_device_keeps_its_link_and_its_tag_in_a_change(shared_cluster, edit, vlans):
+    old, new = shared_cluster.versions([PRINTER], [edit]).states
     _, (edge,) = edges_of_vlan_20(old)
     assert [segment.vlan for segment in edge.segments(new)] == vlans
 
 
-def test_device_may_use_each_member_of_a_dissolved_lag(cached_cluster):
+def test_device_may_use_each_member_of_a_dissolved_lag(shared_cluster):
     bundled = append("sw.cfg", lag(2, {35: "nas", 36: "nas"}))
-    old, new = cached_cluster.versions([bundled], [set_port("3[56]", *trunk("20"))]).states
+    old, new = shared_cluster.versions([bundled], [set_port("3[56]", *trunk("20"))]).states
     _, (edge,) = edges_of_vlan_20(old)
     assert [segment.vlan for segment in edge.segments(new)] == [20, 20]

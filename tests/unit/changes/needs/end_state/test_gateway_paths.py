@@ -109,12 +109,12 @@ NARROW_SUBNET = sub("sw.cfg", r"10\.1 255.255.255.0", "10.1 255.255.255.248")
         row("a node with a host prefix reaches the router", [sub(N3, "10.13/24", "10.13/32")], [], HEALTHY),
     ],
 )
-def test_gateway_in_the_input_must_be_in_the_broadcast_domain_of_the_node(cached_cluster, old, new, health):
-    assert outcome_of_n3(cached_cluster, old, new).health is health
+def test_gateway_in_the_input_must_be_in_the_broadcast_domain_of_the_node(shared_cluster, old, new, health):
+    assert outcome_of_n3(shared_cluster, old, new).health is health
 
 
-def test_reason_names_the_port_at_which_the_path_to_the_gateway_starts(cached_cluster):
-    assert "1/0/13" in outcome_of_n3(cached_cluster, [N3_ON_SECOND_SWITCH], [SPLIT]).reason
+def test_reason_names_the_port_at_which_the_path_to_the_gateway_starts(shared_cluster):
+    assert "1/0/13" in outcome_of_n3(shared_cluster, [N3_ON_SECOND_SWITCH], [SPLIT]).reason
 
 
 def trunk_port(number: int, description: str):
@@ -240,8 +240,8 @@ TO_SWITCH = trunk_port(41, "dist switch")
         ),
     ],
 )
-def test_gateway_outside_the_input_stays_behind_its_ports(cached_cluster, old, new, health, has_remedy):
-    outcome = outcome_of_n3(cached_cluster, old, new)
+def test_gateway_outside_the_input_stays_behind_its_ports(shared_cluster, old, new, health, has_remedy):
+    outcome = outcome_of_n3(shared_cluster, old, new)
     assert (outcome.health, bool(outcome.remedy)) == (health, has_remedy)
 
 
@@ -272,8 +272,8 @@ TWO_POSSIBLE_PORTS = combined(NO_GATEWAY_INTERFACE, device(40, "a"), device(41, 
         ),
     ],
 )
-def test_filter_must_not_begin_to_isolate_a_node(cached_cluster, old, new, health):
-    assert outcome_of_n3(cached_cluster, [ISOLATING_LIST, *old], new).health is health
+def test_filter_must_not_begin_to_isolate_a_node(shared_cluster, old, new, health):
+    assert outcome_of_n3(shared_cluster, [ISOLATING_LIST, *old], new).health is health
 
 
 JUMBO = combined(JUMBO_HOSTS, JUMBO_SWITCH)
@@ -342,6 +342,6 @@ NARROW_BACKUP = add_to_port(23, "mtu 1600")
         ),
     ],
 )
-def test_packet_size_covers_each_possible_path_to_a_gateway(cached_cluster, edits, expected):
-    sizes = Gateways(*cached_cluster.change(edits, [])).packet_sizes()
+def test_packet_size_covers_each_possible_path_to_a_gateway(shared_cluster, edits, expected):
+    sizes = Gateways(*shared_cluster.change(edits, [])).packet_sizes()
     assert [size for (node, _), size in sizes if node == "n3"] == expected

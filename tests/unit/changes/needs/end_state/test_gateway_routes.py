@@ -124,8 +124,8 @@ UNUSABLE_ROUTE = route(f"10.9.0.0/24 via {REMOTE}")
         ),
     ],
 )
-def test_node_needs_the_gateway_of_each_route(cached_cluster, old, new, expected):
-    assert gateways_of_n3(cached_cluster, old, new) == expected
+def test_node_needs_the_gateway_of_each_route(shared_cluster, old, new, expected):
+    assert gateways_of_n3(shared_cluster, old, new) == expected
 
 
 def second_card(address: str, via: str):
@@ -231,8 +231,8 @@ NEW_ADDRESS = sub(N3, "10.0.10.13", "10.0.10.33")
         row("a joining node has a remote gateway", [WITHOUT_N3], [N3_JOINS, gateway(REMOTE)], REMOTE, BROKEN),
     ],
 )
-def test_gateway_must_be_able_to_reply_to_the_node(cached_cluster, old, new, address, health):
-    assert gateways_of_n3(cached_cluster, [EXTERNAL_ROUTER, *old], new)[address] is health
+def test_gateway_must_be_able_to_reply_to_the_node(shared_cluster, old, new, address, health):
+    assert gateways_of_n3(shared_cluster, [EXTERNAL_ROUTER, *old], new)[address] is health
 
 
 OTHER_ON_SWITCH = vlan_interface(10, f"ip address {OTHER} 255.255.255.0")
@@ -262,8 +262,8 @@ OTHER_ON_SWITCH = vlan_interface(10, f"ip address {OTHER} 255.255.255.0")
         row("the node keeps the usual gateway too", [], [route(f"default via {OTHER}")], UNKNOWN),
     ],
 )
-def test_gateway_that_only_one_node_adopts_is_a_typing_error(cached_cluster, old, new, health):
-    assert gateways_of_n3(cached_cluster, [EXTERNAL_ROUTER, *old], new)[OTHER] is health
+def test_gateway_that_only_one_node_adopts_is_a_typing_error(shared_cluster, old, new, health):
+    assert gateways_of_n3(shared_cluster, [EXTERNAL_ROUTER, *old], new)[OTHER] is health
 
 
 SECOND_ROUTER = device(41, "router", 20)
@@ -290,5 +290,5 @@ SECOND_DEFAULT = add_to_card("n3", "eno2", "gateway 10.0.20.1")
         ),
     ],
 )
-def test_new_default_route_must_not_compete_with_the_working_one(cached_cluster, old, new, health):
-    assert gateways_of_n3(cached_cluster, [SECOND_ROUTER, *old], new)["10.0.20.1"] is health
+def test_new_default_route_must_not_compete_with_the_working_one(shared_cluster, old, new, health):
+    assert gateways_of_n3(shared_cluster, [SECOND_ROUTER, *old], new)["10.0.20.1"] is health

@@ -202,18 +202,18 @@ ALL_VLANS = set_port("2.", "switchport mode trunk", "switchport trunk native vla
         ),
     ],
 )
-def test_change_must_not_leave_a_vlan_on_only_some_nodes(cached_cluster, old, new, expected):
-    outcomes = GuestVlans(*cached_cluster.versions(old, new).states).outcomes()
+def test_change_must_not_leave_a_vlan_on_only_some_nodes(shared_cluster, old, new, expected):
+    outcomes = GuestVlans(*shared_cluster.versions(old, new).states).outcomes()
     assert {vlan: outcome.health for vlan, outcome in outcomes} == expected
 
 
-def test_fault_names_the_port_that_drops_the_vlan(cached_cluster):
-    ((_, outcome),) = GuestVlans(*cached_cluster.versions([WITH_30], [allow("22", "20")]).states).outcomes()
+def test_fault_names_the_port_that_drops_the_vlan(shared_cluster):
+    ((_, outcome),) = GuestVlans(*shared_cluster.versions([WITH_30], [allow("22", "20")]).states).outcomes()
     assert "1/0/22" in outcome.reason
 
 
-def test_any_switch_can_name_a_vlan_as_internal(cached_cluster):
-    state = cached_cluster.state(
+def test_any_switch_can_name_a_vlan_as_internal(shared_cluster):
+    state = shared_cluster.state(
         N3_ON_SECOND_SWITCH,
         append("sw2.cfg", "vlan 40\n name ceph\n"),
         sub("sw2.cfg", "^vlan 30\n", "vlan 30\n name storage\n"),
@@ -241,8 +241,8 @@ NO_SWITCH = combined(WITHOUT_30, listing("n?", "20 30"), remove("sw.cfg"))
         ),
     ],
 )
-def test_only_a_new_vlan_puts_an_unknown_port_in_doubt(cached_cluster, old, new, nodes):
-    outcomes = GuestVlans(*cached_cluster.versions(old, new).states).unknown_port_outcomes()
+def test_only_a_new_vlan_puts_an_unknown_port_in_doubt(shared_cluster, old, new, nodes):
+    outcomes = GuestVlans(*shared_cluster.versions(old, new).states).unknown_port_outcomes()
     assert [node for node, _ in outcomes] == nodes
 
 
@@ -272,8 +272,8 @@ TRUNKS = combined(VLAN_40, allow("2.", "20,30,40"))
         row("the port of the differing node is unknown", [without_port(23)], [MISMATCH], {"br1": HEALTHY}),
     ],
 )
-def test_new_bridge_without_vlan_filtering_must_agree_with_its_namesakes(cached_cluster, old, new, expected):
-    outcomes = GuestVlans(*cached_cluster.versions([TRUNKS, *old], new).states).new_bridge_outcomes()
+def test_new_bridge_without_vlan_filtering_must_agree_with_its_namesakes(shared_cluster, old, new, expected):
+    outcomes = GuestVlans(*shared_cluster.versions([TRUNKS, *old], new).states).new_bridge_outcomes()
     assert {name: outcome.health for name, outcome in outcomes} == expected
 
 
@@ -284,17 +284,17 @@ def test_new_bridge_without_vlan_filtering_must_agree_with_its_namesakes(cached_
         row("two ports are unknown", [NO_SWITCH], [listing("n[23]", "20 30 40")], UNKNOWN, {"n2", "n3"}),
     ],
 )
-def test_each_fault_of_the_guests_counts_against_a_healthy_need(cached_cluster, old, new, health, subjects):
-    before, after = end_state_needs(*cached_cluster.change(old, new))
+def test_each_fault_of_the_guests_counts_against_a_healthy_need(shared_cluster, old, new, health, subjects):
+    before, after = end_state_needs(*shared_cluster.change(old, new))
     assert (before["guest-vlans"].health, after["guest-vlans"].health) == (HEALTHY, health)
     assert set().union(*after["guest-vlans"].pairs) == {"guest-vlans", *subjects}
 
 
-def test_change_without_guest_vlans_lacks_that_need(cached_cluster):
-    _, after = end_state_needs(*cached_cluster.change([], []))
+def test_change_without_guest_vlans_lacks_that_need(shared_cluster):
+    _, after = end_state_needs(*shared_cluster.change([], []))
     assert "guest-vlans" not in after
 
 
-def test_fault_names_the_bridge_that_differs_from_most_others(cached_cluster):
-    ((_, outcome),) = GuestVlans(*cached_cluster.versions([TRUNKS], [MISMATCH]).states).new_bridge_outcomes()
+def test_fault_names_the_bridge_that_differs_from_most_others(shared_cluster):
+    ((_, outcome),) = GuestVlans(*shared_cluster.versions([TRUNKS], [MISMATCH]).states).new_bridge_outcomes()
     assert "br1 of n3" in outcome.reason

@@ -40,13 +40,13 @@ REPAIRED = sub(N3, " up ip route.*\n", "")
         row("a joining node has no old values", [WITHOUT_N3], [N3_JOINS], [], 0),
     ],
 )
-def test_each_removed_option_is_reported_if_the_reload_matters(cached_cluster, old, new, ignored, count):
-    found = reload_assumptions(*cached_cluster.change([TWO_OPTIONS, *old], new, ignored=ignored), SOURCE)
+def test_each_removed_option_is_reported_if_the_reload_matters(shared_cluster, old, new, ignored, count):
+    found = reload_assumptions(*shared_cluster.change([TWO_OPTIONS, *old], new, ignored=ignored), SOURCE)
     assert [assumption.code for assumption in found] == ["kept-setting"] * count
 
 
-def test_each_removed_mtu_of_a_node_is_reported(cached_cluster):
-    change = cached_cluster.change(
+def test_each_removed_mtu_of_a_node_is_reported(shared_cluster):
+    change = shared_cluster.change(
         [sub(N3, " address .*\n", "\\g<0> mtu 1400\n")], [sub(N3, " mtu 1400\n", "")]
     )
     assert [assumption.code for assumption in reload_assumptions(*change, SOURCE)] == ["kept-setting"] * 2
@@ -72,8 +72,8 @@ JUMBO_CARD = add_to_card("n3", "eno1", "mtu 9000")
         row("the running site excludes ifupdown", [JUMBO_CARD], [add_to_card("n2", "eno1", "mtu 9000")], []),
     ],
 )
-def test_original_ifupdown_matters_only_if_it_would_impair_a_need(cached_cluster, old, new, codes):
-    found = limit_assumptions(*cached_cluster.change([PROXMOX, *old], new), SOURCE)
+def test_original_ifupdown_matters_only_if_it_would_impair_a_need(shared_cluster, old, new, codes):
+    found = limit_assumptions(*shared_cluster.change([PROXMOX, *old], new), SOURCE)
     assert [assumption.code for assumption in found if assumption.code == "usual-tool"] == codes
 
 
@@ -108,6 +108,6 @@ def races(files: str, card: str, name: str):
         ),
     ],
 )
-def test_race_is_tolerated_only_towards_a_larger_mtu_on_known_ports(cached_cluster, edits, bridges):
-    found = tolerated_mtu_races(*cached_cluster.change([JUMBO_SWITCH, *edits], []))
+def test_race_is_tolerated_only_towards_a_larger_mtu_on_known_ports(shared_cluster, edits, bridges):
+    found = tolerated_mtu_races(*shared_cluster.change([JUMBO_SWITCH, *edits], []))
     assert {name for _, name in found} == bridges

@@ -79,8 +79,8 @@ def native_vlan(file: str, vlan: int):
         ),
     ],
 )
-def test_pair_needs_one_domain_and_a_peer_link_for_each_vlan_of_a_bond(cached_cluster, new, broken):
-    _, after = cached_cluster.change([PAIR], new)
+def test_pair_needs_one_domain_and_a_peer_link_for_each_vlan_of_a_bond(shared_cluster, new, broken):
+    _, after = shared_cluster.change([PAIR], new)
     found = {(switch, vlan): outcome.health for switch, vlan, outcome in mlag_outcomes(after)}
     assert found == {key: BROKEN if key in broken else HEALTHY for key in USED}
 
@@ -89,25 +89,25 @@ def test_pair_needs_one_domain_and_a_peer_link_for_each_vlan_of_a_bond(cached_cl
     ("native", "broken"),
     [row("one leg stops tagging a VLAN", 30, {30}), row("the native VLAN of one leg is unused", 20, set())],
 )
-def test_both_legs_must_tag_each_vlan_of_a_bond_alike(cached_cluster, native, broken):
-    before, after = cached_cluster.change([PAIR], [native_vlan("b.cfg", native)])
+def test_both_legs_must_tag_each_vlan_of_a_bond_alike(shared_cluster, native, broken):
+    before, after = shared_cluster.change([PAIR], [native_vlan("b.cfg", native)])
     found = {vlan: outcome.health for _, vlan, outcome in tagging_outcomes(after)}
     assert found == {vlan: BROKEN if vlan in broken else HEALTHY for vlan in (10, 30)}
     assert end_state_needs(before, after)[1]["mlag"].health is (BROKEN if broken else HEALTHY)
 
 
-def test_old_tagging_fault_does_not_hide_a_new_fault_of_the_peer_link(cached_cluster):
-    change = cached_cluster.change([PAIR, native_vlan("b.cfg", 30)], [peer_link_allows("10,20")])
+def test_old_tagging_fault_does_not_hide_a_new_fault_of_the_peer_link(shared_cluster):
+    change = shared_cluster.change([PAIR, native_vlan("b.cfg", 30)], [peer_link_allows("10,20")])
     before, after = end_state_needs(*change)
     assert after["mlag"].is_worse_than(before["mlag"])
 
 
-def test_fault_of_the_second_switch_is_an_outage_of_the_need(cached_cluster):
-    before, after = end_state_needs(*cached_cluster.change([PAIR], [peer_link_allows("10,20")]))
+def test_fault_of_the_second_switch_is_an_outage_of_the_need(shared_cluster):
+    before, after = end_state_needs(*shared_cluster.change([PAIR], [peer_link_allows("10,20")]))
     assert before["mlag"].health is HEALTHY
     assert after["mlag"].is_outage
 
 
-def test_pair_without_a_configured_peer_link_is_not_blamed(cached_cluster):
-    assessment, _ = cached_cluster.change([PAIR, sub("b.cfg", "  vpc peer-link\n", "")], [])
+def test_pair_without_a_configured_peer_link_is_not_blamed(shared_cluster):
+    assessment, _ = shared_cluster.change([PAIR, sub("b.cfg", "  vpc peer-link\n", "")], [])
     assert {outcome.health for _, _, outcome in mlag_outcomes(assessment)} == {HEALTHY}

@@ -127,8 +127,8 @@ def worsened_needs(cluster, old, new):
         ),
     ],
 )
-def test_change_breaks_a_subnet_only_with_a_new_fault(cached_cluster, old, new, is_worse):
-    need = worsened_needs(cached_cluster, old, new).get(SUBNET)
+def test_change_breaks_a_subnet_only_with_a_new_fault(shared_cluster, old, new, is_worse):
+    need = worsened_needs(shared_cluster, old, new).get(SUBNET)
     assert (need is not None and need.is_outage) is is_worse
 
 
@@ -139,8 +139,8 @@ def test_change_breaks_a_subnet_only_with_a_new_fault(cached_cluster, old, new, 
         row("the other link fails too", [SECOND_LINK], [OTHER_VLAN, set_port(13, *trunk("20"))]),
     ],
 )
-def test_other_corosync_link_does_not_always_replace_a_subnet(cached_cluster, old, new):
-    assert worsened_needs(cached_cluster, old, new)[SUBNET].is_outage
+def test_other_corosync_link_does_not_always_replace_a_subnet(shared_cluster, old, new):
+    assert worsened_needs(shared_cluster, old, new)[SUBNET].is_outage
 
 
 def outcomes_by_subject(cluster, old, new):
@@ -163,33 +163,33 @@ def outcomes_by_subject(cluster, old, new):
         ),
     ],
 )
-def test_peer_must_not_depend_on_a_router_because_of_a_prefix_length(cached_cluster, old, new, health):
-    assert outcomes_by_subject(cached_cluster, old, new)["10.0.20.11"].health is health
+def test_peer_must_not_depend_on_a_router_because_of_a_prefix_length(shared_cluster, old, new, health):
+    assert outcomes_by_subject(shared_cluster, old, new)["10.0.20.11"].health is health
 
 
-def test_address_is_connected_only_to_other_addresses_of_other_hosts(cached_cluster):
+def test_address_is_connected_only_to_other_addresses_of_other_hosts(shared_cluster):
     duplicate, second = sub(N2, "20.12", "20.13"), add_to_card("n3", "eno2", "address 10.0.20.33/24")
-    subnets = Subnets(*cached_cluster.change([duplicate, second], []))
+    subnets = Subnets(*shared_cluster.change([duplicate, second], []))
     connections = subnets.connections(*subnets.of_nodes[-1])
     assert [(str(each.source), each.receiver) for each in connections] == [("10.0.20.13", "n1")]
 
 
-def test_node_that_leaves_is_no_longer_evaluated(cached_cluster):
+def test_node_that_leaves_is_no_longer_evaluated(shared_cluster):
     leaves = sub("corosync.conf", r"node \{\nname: n3\n[^}]*\}\n", "")
     backup = write(
         "pbs/etc/network/interfaces", "auto eno1\niface eno1 inet static\n address 10.0.20.51/24\n"
     )
-    old, new = cached_cluster.change([SERVER, backup], [leaves])
+    old, new = shared_cluster.change([SERVER, backup], [leaves])
     assert [host.name for host in configured_hosts(old.state)] == [*NODES, "nas", "pbs"]
     assert [host.name for host in configured_hosts(new.state)] == ["n1", "n2", "nas", "pbs"]
     assert {host.name for host, _ in Subnets(old, new).of_nodes} == {"n1", "n2"}
 
 
-def test_hosts_without_files_are_not_evaluated(cached_cluster):
+def test_hosts_without_files_are_not_evaluated(shared_cluster):
     device = sub(
         "corosync.conf", "votequorum\n", "\\g<0>device {\nmodel: net\nnet {\nhost: 10.0.10.99\n}\n}\n"
     )
-    state = cached_cluster.state(remove("n2"), device)
+    state = shared_cluster.state(remove("n2"), device)
     assert [host.name for host in configured_nodes(state)] == ["n1", "n3"]
     assert configured_hosts(state) == configured_nodes(state)
 
@@ -240,9 +240,9 @@ LONE_ADDRESS = tagged_address(N3, 31, "10.0.31.13/24")
     ],
 )
 def test_new_lone_address_suggests_a_subnet_only_if_the_other_nodes_have_one(
-    cached_cluster, old, new, expected
+    shared_cluster, old, new, expected
 ):
-    subnets = Subnets(*cached_cluster.change(old, new))
+    subnets = Subnets(*shared_cluster.change(old, new))
     suggested = [
         subnets.expected_subnet(host, address) for host, address in subnets.of_nodes if host.name == "n3"
     ]
@@ -256,23 +256,23 @@ def test_new_lone_address_suggests_a_subnet_only_if_the_other_nodes_have_one(
         row("the user excludes one", [SUBNET], {"subnet:10.0.10.0/24"}),
     ],
 )
-def test_routes_cover_each_pair_of_nodes_in_each_subnet(cached_cluster, ignored, names):
-    routes = subnet_routes(cached_cluster.state(ignored=ignored))
+def test_routes_cover_each_pair_of_nodes_in_each_subnet(shared_cluster, ignored, names):
+    routes = subnet_routes(shared_cluster.state(ignored=ignored))
     found = {(need.name, connection.sender, connection.receiver) for need, connection, _ in routes}
     assert found == {(name, *pair) for name in names for pair in permutations(NODES, 2)}
 
 
-def test_address_on_several_cards_has_the_worst_result_of_them(cached_cluster):
+def test_address_on_several_cards_has_the_worst_result_of_them(shared_cluster):
     site = [
         ALONE,
         switch_address(20, "10.0.20.1"),
         stanza(N3, "eno3", "inet static", "address 10.0.20.13/24"),
         device(33, "n3 eno3", 20),
     ]
-    assert worsened_needs(cached_cluster, site, [set_port(33, *access(30))])[SUBNET].is_outage
+    assert worsened_needs(shared_cluster, site, [set_port(33, *access(30))])[SUBNET].is_outage
 
 
-def test_gateway_is_an_outage_if_only_the_last_node_loses_it(cached_cluster):
-    need = worsened_needs(cached_cluster, [], [sub(N3, " gateway.*\n", "")])["gateway:10.0.10.1"]
+def test_gateway_is_an_outage_if_only_the_last_node_loses_it(shared_cluster):
+    need = worsened_needs(shared_cluster, [], [sub(N3, " gateway.*\n", "")])["gateway:10.0.10.1"]
     assert need.is_outage
     assert set(need.pairs) == {("n3", "10.0.10.1")}

@@ -42,14 +42,14 @@ IPV6_LINK = sub("corosync.conf", r"ring0_addr: 10.0.10.(\d+)\n", r"\g<0>ring1_ad
         row("a pattern matches the card", [sysctl_file(("eno1", 0), ("eno*", 1))], [ADDRESS], 1),
     ],
 )
-def test_sysctl_file_may_prevent_an_ipv6_address_that_a_change_needs(cached_cluster, old, new, count):
-    codes = [code for code, _ in disabled_ipv6_limits(*cached_cluster.change(old, new))]
+def test_sysctl_file_may_prevent_an_ipv6_address_that_a_change_needs(shared_cluster, old, new, count):
+    codes = [code for code, _ in disabled_ipv6_limits(*shared_cluster.change(old, new))]
     assert codes == ["disabled-ipv6"] * count
 
 
 @pytest.fixture(scope="module")
-def new_address(cached_cluster):
-    return cached_cluster.change([], [ADDRESS])
+def new_address(shared_cluster):
+    return shared_cluster.change([], [ADDRESS])
 
 
 @pytest.mark.parametrize(
@@ -111,8 +111,8 @@ NEEDS_LEASE = static_keyfile("eno2", "10.0.20.13/24", "method=auto\nmay-fail=fal
         ),
     ],
 )
-def test_newly_used_interface_must_start_at_boot(cached_cluster, old, new, names):
-    reasons = [reason for _, reason in unstarted_interface_limits(*cached_cluster.change(old, new))]
+def test_newly_used_interface_must_start_at_boot(shared_cluster, old, new, names):
+    reasons = [reason for _, reason in unstarted_interface_limits(*shared_cluster.change(old, new))]
     assert len(reasons) == len(names)
     for name, reason in zip(names, reasons, strict=True):
         assert f"{name} of n3" in reason
