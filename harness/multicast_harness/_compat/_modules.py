@@ -465,6 +465,7 @@ MOVED_SINCE_0_3_0: dict[str, str] = {
     "diagnostics.tools_file": "collect.tools_file",
     "engine.model.bonds": "engine.model.network",
     "engine.netns.hosts.firewall": "engine.netns.hosts.host_state",
+    "engine.netns.persistent.sandboxes": "engine.netns.sandbox.sandboxes",
     "engine.netns.workloads.corosync_node": "engine.node_programs.corosync_node",
     "ingest.configs.base.model": "site.devices",
     "ingest.configs.base.vlan_ranges": "site.vlan_ranges",

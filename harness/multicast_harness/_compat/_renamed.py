@@ -492,7 +492,7 @@ RENAMED_SINCE_0_2_0: dict[str, dict[str, str]] = {
     },
     "engine.netns.persistent.daemon": {"HeldLab": "LabDaemon"},
     "engine.netns.persistent.live_traffic": {"Heard": "RecentDatagrams", "LiveTraffic.told": "stream_states"},
-    "engine.netns.persistent.sandboxes": {"CURE": "SANDBOX_HINT", "Rooms": "Sandboxes"},
+    "engine.netns.sandbox.sandboxes": {"CURE": "SANDBOX_HINT", "Rooms": "Sandboxes"},
     "engine.netns.switches.bond": {"BondedCables": "BondDriver"},
     "engine.netns.switches.open_vswitch": {"LOOKS_EVERY_S": "POLL_INTERVAL_S", "TURN_S": "CLOCK_STEP_S"},
     "engine.netns.switches.passthrough": {"WithoutTables": "PassthroughSwitch"},

@@ -16,9 +16,9 @@ from pathlib import Path
 from multicast_harness._internal.engine.common.programs import StartProgram
 from multicast_harness._internal.engine.control import local_exec
 from multicast_harness._internal.engine.images.prepared import PreparedImage
-from multicast_harness._internal.engine.netns.persistent import cgroups
-from multicast_harness._internal.engine.netns.persistent.image_root import NodeFile
-from multicast_harness._internal.engine.netns.persistent.sandboxes import Sandboxes
+from multicast_harness._internal.engine.netns.sandbox import cgroups
+from multicast_harness._internal.engine.netns.sandbox.image_root import NodeFile
+from multicast_harness._internal.engine.netns.sandbox.sandboxes import Sandboxes
 from multicast_harness._internal.engine.node_programs.isolation import is_virtual_time
 from multicast_harness._internal.net.sockets import system_calls as kernel
 

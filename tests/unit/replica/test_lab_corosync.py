@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from multicast_harness._internal.engine.netns.persistent import corosync_banner
+from multicast_harness._internal.engine.netns.sandbox import corosync_banner
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.replica.lab_corosync import LabCorosync
 from multicast_harness._internal.verdict.exemptions import Claim, Context, can_hide_failure

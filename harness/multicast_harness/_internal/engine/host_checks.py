@@ -357,7 +357,7 @@ def _probe_bridge(fabric: Fabric) -> Finding:
 
 
 def _probe_sandbox(fabric: Fabric) -> Finding:
-    from .netns.persistent.sandboxes import SANDBOX_HINT, Sandboxes  # noqa: PLC0415
+    from .netns.sandbox.sandboxes import SANDBOX_HINT, Sandboxes  # noqa: PLC0415
 
     def enter_sandbox() -> None:
         rooms = Sandboxes("")

@@ -47,7 +47,7 @@ class LabCorosync:
     def _banner(self, on_progress: Callable[[str], None] = lambda _: None) -> str | None:
         """Return the output of ``corosync -v``, or None if this host cannot enter the image."""
         root = None if self.image is None else prepare(self.image, Path(), on_progress).root
-        from ..engine.netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
+        from ..engine.netns.sandbox.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
 
         return corosync_banner(root)
 

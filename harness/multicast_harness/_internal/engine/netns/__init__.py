@@ -61,7 +61,7 @@ class NetnsBackend:
 
             check_real_time(plan)
         if plan.booted_nodes:
-            from .persistent import cgroups  # noqa: PLC0415
+            from .sandbox import cgroups  # noqa: PLC0415
 
             if not cgroups.is_available():
                 raise HostError(

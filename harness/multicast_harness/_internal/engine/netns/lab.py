@@ -33,10 +33,10 @@ from .linux.namespaces import inside
 from .network.address_moves import move_address
 from .network.devices import Devices
 from .persistent.live_traffic import Deliveries
-from .persistent.node_power import NodePower
-from .persistent.sandboxes import Sandboxes
 from .recording.clock import Clock, to_microseconds
 from .recording.stalls import StallMonitor
+from .sandbox.node_power import NodePower
+from .sandbox.sandboxes import Sandboxes
 from .state_files import record_host_states
 from .workloads.bulk import BulkFlow
 from .workloads.capture import Capture
@@ -50,7 +50,7 @@ if TYPE_CHECKING:
     from ..common.programs import Controller
     from .boot.booted_nodes import BootedNodes
     from .fencing.devices import FencingDevices
-    from .persistent.scheduled_programs import ScheduledPrograms
+    from .sandbox.scheduled_programs import ScheduledPrograms
     from .workloads.multicast_watch.watch import MulticastWatch
     from .workloads.probes import Probes
 
@@ -447,7 +447,7 @@ class Lab:
             capture.flush()
 
     def _open_programs(self) -> None:
-        from .persistent.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
+        from .sandbox.scheduled_programs import ScheduledPrograms  # noqa: PLC0415  rarely needed
 
         if self._options.programs is None:
             raise LabError("this lab has not been allowed to run the programs of the scenario")

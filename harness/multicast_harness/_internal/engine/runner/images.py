@@ -59,7 +59,7 @@ def prepare_images(
 
 def _undelegated_cgroup(plan: Plan, backend: Backend | None) -> Iterator[Assumption]:
     if plan.booted_nodes and backend is not None and backend.name == "netns":
-        from ..netns.persistent.cgroups import is_delegated  # noqa: PLC0415  most plans boot no node
+        from ..netns.sandbox.cgroups import is_delegated  # noqa: PLC0415  most plans boot no node
 
         reason = (
             "this host's systemd may rearrange the cgroups of the booted nodes; use virtual time, or start "
@@ -148,7 +148,7 @@ def _missing_tools(plan: Plan, prepared: Mapping[str, PreparedImage]) -> Iterato
 def _check_transports(plan: Plan, prepared: Mapping[str, PreparedImage]) -> None:
     """Raise ScenarioError if the corosync of an image was built without the transport of its cluster."""
     from ..common.probe_programs import installed_program  # noqa: PLC0415  slow to import
-    from ..netns.persistent.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
+    from ..netns.sandbox.corosync_banner import corosync_banner  # noqa: PLC0415  needs Linux
 
     for tool, image in product(installed_clusters(plan), plan.used_images):
         if tool.uses_knet:

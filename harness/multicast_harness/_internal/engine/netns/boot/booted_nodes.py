@@ -16,8 +16,8 @@ from multicast_harness._internal.plan.types.fencing import ResetCause
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
 from ..fencing.node_resets import NodeResets
 from ..network.devices import Devices
-from ..persistent.node_power import NodePower
 from ..recording.clock import Clock
+from ..sandbox.node_power import NodePower
 from ..workloads.probes import Probes
 from ..workloads.traffic import TrafficSockets
 from .booted_corosync import CorosyncJournal

@@ -12,8 +12,8 @@ from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.engine.common.programs import StartProgram
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.sockets.system_calls import pidfd_send_signal
-from ..persistent.sandboxes import Sandboxes
 from ..recording.clock import Clock
+from ..sandbox.sandboxes import Sandboxes
 from ..workloads.probe_process import OutputLines
 from .system_files import LAST_UNIT
 from .systemd_journal import (

@@ -7,7 +7,7 @@ import stat
 from contextlib import suppress
 
 from multicast_harness._internal.site.scripts.boot_limits import find_limits, may_have_limits
-from ..persistent.sandboxes import Sandboxes
+from ..sandbox.sandboxes import Sandboxes
 
 Setting = tuple[str, str]
 """The path of a file, and one of its lines."""

@@ -13,7 +13,7 @@ from multicast_harness._internal.engine.node_programs.isolation import is_virtua
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.booting import JOURNAL_DELAY_S
 from multicast_harness._internal.plan.types.model import Plan
-from ..persistent.image_root import NodeFile
+from ..sandbox.image_root import NodeFile
 
 LAST_UNIT = "mcast-journal.service"
 """The unit that starts when a shutdown has stopped all other units."""

@@ -1,1 +1,1 @@
-"""The lab daemon, which keeps a lab running and serves the user's commands."""
+"""Live labs, whose steps and traffic a user or a test controls while they run."""

@@ -28,12 +28,12 @@ from ..linux.namespaces import inside
 from ..network.address_moves import move_address
 from ..network.devices import Devices
 from ..recording.clock import Clock
+from ..sandbox.node_power import NodePower
 from ..workloads.traffic import TrafficSockets
 from .control_connections import Answer, ControlServer
 from .live_limits import check_live_plan
 from .live_timeline import LiveTimeline
 from .live_traffic import Deliveries, LiveTraffic
-from .node_power import NodePower
 
 
 class LabDaemon:

@@ -26,10 +26,10 @@ from multicast_harness._internal.errors import HarnessError, RuleRejectedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
 from ..recording.clock import Clock
+from ..sandbox.node_power import NodePower
+from ..sandbox.supervisor import Supervisor
 from ..workloads.multicast_watch.watch import MulticastWatch
 from .live_timeline import LiveTimeline, MakeExecutor
-from .node_power import NodePower
-from .supervisor import Supervisor
 
 
 class Lockstep:

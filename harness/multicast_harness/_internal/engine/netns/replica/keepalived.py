@@ -16,7 +16,7 @@ from multicast_harness._internal.net.sockets import system_calls as kernel
 from multicast_harness._internal.net.sockets.loop import Loop
 from ..linux.namespaces import setns
 from ..linux.tools import PATH
-from ..persistent.mounts import OWN_FILES, PrivateMounts
+from ..sandbox.mounts import OWN_FILES, PrivateMounts
 from .vrrp_states import DaemonState, KeepalivedCheck
 
 _PRIVATE = ("/run", "/dev/shm")  # noqa: S108  replaced by private mounts
