@@ -169,6 +169,8 @@ class AssumptionCode(StrEnum):
     ROUTER_FORWARDING = "router-forwarding", AssumptionKind.STAND_IN
     STATIC_ROUTE = "static-route", AssumptionKind.STAND_IN
     USERSPACE_ROUTER = "userspace-router", AssumptionKind.STAND_IN
+    LAB_ROUTES = "lab-routes", AssumptionKind.STAND_IN
+    MISSING_SUBNET = "missing-subnet", AssumptionKind.STAND_IN
 
     HOST_IDENTITY = "host-identity", AssumptionKind.GUESS
     INPUT_CHOICE = "input-choice", AssumptionKind.GUESS

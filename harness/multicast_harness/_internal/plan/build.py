@@ -245,7 +245,7 @@ def _assemble(
         duration_s=evaluation.duration_s,
         prefix_length=scenario.network.subnet.prefixlen,
         prefix_length6=scenario.network.subnet6.prefixlen,
-        ipv6=scenario.network.ipv6,
+        ipv6=scenario.network.has_link_local_addresses(runs_programs=bool(steps.programs)),
         switches=(*with_vxlan_titles(network.switches, vxlans), *(bond.device for bond in network.bonds)),
         hosts=network.hosts,
         routes=network.routes,

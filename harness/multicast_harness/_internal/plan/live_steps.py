@@ -85,7 +85,10 @@ class LiveScenario:
             if not step_problems:
                 raise
             raise StepError("\n".join(dict.fromkeys(map(_format_problem, step_problems)))) from None
-        return with_unplanned_steps(plan) if self.at_rest else plan
+        if not self.at_rest:
+            return plan
+        has_link_local = variant.scenario.network.has_link_local_addresses(runs_programs=True)
+        return with_unplanned_steps(replace(plan, ipv6=has_link_local))
 
     def text(self) -> str:
         """Format the steps that the user added to the running network as timeline entries for a scenario

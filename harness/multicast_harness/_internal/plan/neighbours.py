@@ -68,6 +68,14 @@ def takes_unplanned_steps(plan: Plan) -> bool:
     return any(item.condition is AssumptionCondition.UNPLANNED_STEPS for item in plan.conditional_assumptions)
 
 
+def has_plain_hosts(plan: Plan) -> bool:
+    """Return whether a lab's hosts have ordinary routes, because the user's software can observe them.
+
+    Otherwise, the hosts have the routes of the model, and need no gateways.
+    """
+    return bool(plan.programs or plan.unrouted_routers) or takes_unplanned_steps(plan)
+
+
 def may_change_addresses(plan: Plan, host: PlanHost) -> bool:
     """Return whether a step, a command or a program can change the addresses or interfaces of a node."""
     has_steps = plan.has_interface_steps(host.name)
@@ -93,10 +101,12 @@ def unicast_traffic(plan: Plan) -> dict[str, int]:
 
 
 def crosses_router(plan: Plan, traffic: str) -> bool:
-    """Return whether the unicast packets of a traffic entry have a router as their next hop.
+    """Return whether the unicast packets of a traffic entry reach a router through a permanent entry.
 
-    Such entries are always permanent on a managed host, because the host has no gateway routes.
+    A managed host needs such entries unless it has gateways, which only plain hosts have, for IPv4.
     """
+    if has_plain_hosts(plan) and unicast_traffic(plan).get(traffic) == 4:
+        return False
     next_hops = NextHops(plan.hosts, plan.links_after(0))
     return bool(next_hops) and any(
         name == traffic and sender.managed and next_hops.over(sender.switch, receiver.switch) is not None

@@ -55,9 +55,7 @@ def parametrize(metafunc: pytest.Metafunc) -> None:
 def cases(metafunc: pytest.Metafunc) -> list[_Case]:
     """Return each run of a test."""
     config = metafunc.config
-    if not config.pluginmanager.has_plugin(FIXTURE):
-        config.pluginmanager.register(_LabPlugin(), FIXTURE)
-        recorder_of(config)
+    _register_plugin(config)
     marker = metafunc.definition.get_closest_marker(FIXTURE)
     options = {} if marker is None else marker.kwargs
     names: Sequence[str | None] = selected_backends(config) or [None]
@@ -71,6 +69,12 @@ def cases(metafunc: pytest.Metafunc) -> list[_Case]:
         parts = (name if len(names) > 1 else "", f"seed{seed}" if seeds else "")
         found.append(_Case(backend=name, seed=seed, name="-".join(filter(None, parts))))
     return found
+
+
+def _register_plugin(config: pytest.Config) -> None:
+    if not config.pluginmanager.has_plugin(FIXTURE):
+        config.pluginmanager.register(_LabPlugin(), FIXTURE)
+        recorder_of(config)
 
 
 def lab_arguments(request: pytest.FixtureRequest) -> tuple[Any, dict[str, Any]]:
@@ -135,6 +139,7 @@ def provide(
 ) -> Iterator[Lab]:
     """Build the lab that a test's marker describes, and tear it down after the test."""
     item, config = request.node, request.config
+    _register_plugin(config)  # the collection does not see a call of getfixturevalue
     scenario, options = lab_arguments(request)
     with ExitStack() as stack:
         # pytest reports nothing after Ctrl-C, so replace the result that the lab stores when it closes.

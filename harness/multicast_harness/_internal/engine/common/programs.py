@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from multicast_harness._internal.errors import ExitCode, HarnessError, HostError
 from .environment import fixed_variables, variables_named_by
+from .package_folders import PackageFolder, find_package_folders
 
 if TYPE_CHECKING:
     from multicast_harness._internal.net.sockets.loop import Loop
@@ -45,6 +46,8 @@ class ProgramSettings:
     """The shared paths without the host's Python and PATH. A node with an image sees only these paths."""
     scenario_directory: Path | None = None
     """The absolute path of the scenario file's folder, if it may differ from ``directory``."""
+    package_folders: tuple[PackageFolder, ...] = ()
+    """The folders in /run and /var with which a node without an image starts."""
     start_date: date
     """The date on which a lab in virtual time starts, at midnight UTC."""
     stall_limit_s: float = _STALL_LIMIT_S
@@ -121,6 +124,7 @@ def default_settings(
         environment=environment | {"TERM": "dumb"},
         shared=tuple(dict.fromkeys(path.resolve() for path in paths)),
         requested=requested,
+        package_folders=find_package_folders(),
         start_date=start_date,
         stall_limit_s=stall_limit_s,
     )
@@ -141,6 +145,8 @@ class StartProgram:
     """Additional directories that are empty and private to the node."""
     files: Mapping[str, bytes] = field(default_factory=dict)
     """The contents of files that only this node sees, keyed by absolute path."""
+    executables: frozenset[str] = frozenset()
+    """The paths in ``files`` that must be executable."""
     stdin: bytes = b""
     terminal: bool = True
     """Whether the program writes to a terminal. Otherwise its two output streams are separate pipes."""

@@ -14,6 +14,7 @@ def refusals(plan: Plan) -> tuple[str, ...]:
     return (
         *_programs(plan),
         *_linux_state(plan),
+        *_unrouted_routers(plan),
         *_reloads(plan),
         *_connections(plan),
         *_congestion(plan),
@@ -50,6 +51,14 @@ def _linux_state(plan: Plan) -> Iterator[str]:
     for router in plan.linux_hosts:
         for problem in router_firewalls.find_problems(plan, router):
             yield f"{router}: the model {problem}; {remedy}"
+
+
+def _unrouted_routers(plan: Plan) -> Iterator[str]:
+    if plan.unrouted_routers:
+        yield (
+            f'the model cannot simulate "unicast_routes: off" on {format_names(plan.unrouted_routers)}; '
+            "run the scenario in a lab with --backend netns or --backend virtual"
+        )
 
 
 def _reloads(plan: Plan) -> Iterator[str]:

@@ -304,8 +304,13 @@ def _hosts(
             host = replace(
                 with_linux(host, router, device.loc, errors),
                 forwards="nics" in device.loc,
+                has_unicast_routes=router.unicast_routes,
                 image=router.image or "",
             )
+            if not (host.has_unicast_routes or host.prefix_length):
+                # The common subnet would be connected to the router, and other routers would answer for it.
+                problem = f"{host.name} has no subnet, which a router without unicast routes needs"
+                errors.add(device.loc, f'{problem}; specify an "address" such as 10.1.0.1/24', key=True)
             hosts += _with_querier(host, router.querier, device, network, errors)
     return tuple(hosts)
 

@@ -2,7 +2,7 @@
 
 A network is a set of switches connected by links, whether those links are up or down. The address of a host
 behind a router resolves to that router's MAC address, as with proxy ARP (RFC 1027), so a scenario needs no
-gateway settings. This module has no side effects.
+gateway settings. ``static_routes`` derives the gateways for a user's programs. This module is pure.
 """
 
 from __future__ import annotations
@@ -120,6 +120,10 @@ class Routes:
         """
         node = host.owner
         return self.of(node).get(address) or self._connected(self._interfaces[node], address) or node
+
+    def is_same_network(self, host: PlanHost, other: PlanHost) -> bool:
+        """Return whether two interfaces are connected without a router, whether the links are up or down."""
+        return self._network_of[host.switch] == self._network_of[other.switch]
 
     def lacks_route(self, host: PlanHost, target: PlanHost) -> bool:
         """Return whether a node has neither a default route nor a specific IPv4 route to ``target``."""

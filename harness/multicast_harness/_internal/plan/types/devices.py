@@ -238,6 +238,8 @@ class PlanHost:
 
     forwards: bool = False
     """Whether this host is an interface of a router that forwards unicast traffic between its interfaces."""
+    has_unicast_routes: bool = optional(True)
+    """Whether a router has routes to the hosts behind other routers."""
     prefix_length: int = optional(0)
     """The prefix length of the interface's own subnet, or 0 if it is in the plan's common subnet."""
     lacks_default_route: bool = optional(False)

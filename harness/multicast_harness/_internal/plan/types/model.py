@@ -306,6 +306,11 @@ class Plan:
         return tuple(host for host in self.hosts if host.kind is PeerKind.ROUTER)
 
     @cached_property
+    def unrouted_routers(self) -> tuple[str, ...]:
+        """The routers that have no routes to the hosts behind other routers."""
+        return tuple(host.name for host in self.routers if not (host.has_unicast_routes or host.node))
+
+    @cached_property
     def querying_hosts(self) -> tuple[PlanHost, ...]:
         """The hosts that have a querier, whether or not it runs from the start."""
         return tuple(host for host in self.hosts if host.querier)
@@ -449,6 +454,7 @@ class Plan:
         features = {
             '"linux" commands and files': set(self.linux_hosts).difference(self.booted_nodes),
             "booted nodes": self.booted_nodes,
+            "routers without unicast routes": self.unrouted_routers,
             "bulk traffic and priorities": self.has_congestion,
             "a reload of corosync": self.has_reloads,
             "connection probes": self.connections,

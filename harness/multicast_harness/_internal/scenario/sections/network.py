@@ -385,7 +385,14 @@ class Router(Strict):
         False,
         description=(
             'Multicast routing between the interfaces: "on" for every group, or a list of routes. Unicast '
-            "is always routed."
+            "is always forwarded."
+        ),
+    )
+    unicast_routes: OnOff = Field(
+        True,
+        description=(
+            'Whether the router has static routes to the hosts behind other routers. With "off", it reaches '
+            "only its own subnets until a routing daemon or a command adds routes."
         ),
     )
     forwarding: Literal["static", "members"] | None = Field(
@@ -451,9 +458,10 @@ class Router(Strict):
         if self.forwarding and "routes" not in self.model_fields_set:
             raise ValueError('"forwarding" has no effect without multicast routes; add "routes: on"')
         if self.nics is None:
-            if self.routes:
+            if self.routes or not self.unicast_routes:
+                key = "routes" if self.routes else "unicast_routes"
                 raise ValueError(
-                    '"routes" requires a router with several interfaces; define the interfaces under "nics"'
+                    f'"{key}" requires a router with several interfaces; define the interfaces under "nics"'
                 )
             return self
         _check_nics(self)
@@ -575,8 +583,15 @@ class Network(Strict):
     )
     ipv6: OnOff = Field(
         False,
-        description="Whether nodes send their own IPv6 background traffic: MLD reports and solicitations.",
+        description=(
+            "Whether every interface has a link-local address, and sends MLD reports and solicitations. The "
+            'default is "on" in a lab that runs your programs.'
+        ),
     )
+
+    def has_link_local_addresses(self, *, runs_programs: bool) -> bool:
+        """Return the value of ``ipv6``, whose default depends on whether a user's programs run."""
+        return self.ipv6 if "ipv6" in self.model_fields_set else runs_programs
 
     @model_validator(mode="after")
     def _check_vxlans(self) -> Self:

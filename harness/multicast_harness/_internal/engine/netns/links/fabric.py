@@ -20,6 +20,7 @@ from typing import Self
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.net.wire import ipv6
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.topology.static_routes import ABSENT_GATEWAY
 from ..linux import host_ipv6, link_states, messages
 from ..linux.link_states import LinkState, OperState
 from ..linux.messages import HostSettings
@@ -39,7 +40,6 @@ _CARRIER_POLL_S = 0.0005
 _SPARE_FDS = 64
 _NET_SETTINGS = Path("/proc/sys/net")
 _IPV4_SETTINGS = _NET_SETTINGS / "ipv4/conf"
-_ABSENT_GATEWAY = IPv4Address("169.254.0.1")
 
 
 class Fabric:
@@ -370,8 +370,8 @@ class Fabric:
         message = messages.set_link(self.port_index(switch, port), queue_length=length)
         self._sockets[switch].request((message,), f"restart the transmit queue of {port} of {switch}")
         if (host := self._plugged.get((switch, port))) is not None:
-            index = self._hosts[host].index
-            self._host_request(host, (messages.set_link(index, queue_length=length),))
+            index, lengths = self._hosts[host].index, (length, messages.QUEUE_LENGTH)
+            self._host_request(host, [messages.set_link(index, queue_length=each) for each in lengths])
 
     def set_host_link(self, host: str, *, up: bool) -> None:
         """Bring a host's interface up or down.
@@ -451,6 +451,8 @@ def _configure(host: HostSpec) -> None:
         ipv6=host.ipv6 if host.mtu >= ipv6.MIN_MTU else None,
     )
     inet6 = () if host.inet6 is None else host_ipv6.addresses(host.index, host.inet6)
+    if host.link_local is not None and settings.ipv6 and host_ipv6.is_enabled(host.interface):
+        inet6 = (host_ipv6.address(host.index, IPv6Interface((host.link_local, 64))),)
     batch: tuple[bytes | bytearray, ...] = (
         messages.host_settings(host.index, settings),
         messages.address(host.index, IPv4Interface((host.address, host.prefix_length))),
@@ -468,23 +470,24 @@ def _routes(host: HostSpec) -> list[bytes]:
     """Return the messages that add an interface's routes. The interface must be up."""
     return [
         *(messages.route(host.index, address) for address in host.routes),
-        *(messages.route(host.index, address, gateway=_ABSENT_GATEWAY) for address in host.unreachable),
+        *(messages.route(host.index, address, gateway=ABSENT_GATEWAY) for address in host.unreachable),
         *((messages.default_route(host.index),) if host.default_route else ()),
+        *(messages.static_route(host.index, route) for route in host.static_routes),
     ]
 
 
 def _forward(host: HostSpec) -> None:
-    """Enable unicast forwarding and proxy ARP on a router interface.
+    """Enable unicast forwarding on a router interface, and proxy ARP if its network needs that.
 
     Proxy ARP answers for the addresses that are reachable through the router's other interfaces.
     """
-    for name, value in (
-        (f"ipv4/conf/{host.interface}/rp_filter", 0),
-        (f"ipv4/conf/{host.interface}/proxy_arp", 1),
-        (f"ipv4/neigh/{host.interface}/proxy_delay", 0),
-        ("ipv4/ip_forward", 1),
-        *((("ipv6/conf/all/forwarding", 1),) if host.inet6 is not None else ()),
-    ):
+    settings = {f"ipv4/conf/{host.interface}/rp_filter": 0, "ipv4/ip_forward": 1}
+    if host.proxy_arp:
+        settings[f"ipv4/conf/{host.interface}/proxy_arp"] = 1
+        settings[f"ipv4/neigh/{host.interface}/proxy_delay"] = 0
+    if host.inet6 is not None:
+        settings["ipv6/conf/all/forwarding"] = 1
+    for name, value in settings.items():
         (_NET_SETTINGS / name).write_text(str(value), encoding="ascii")
 
 

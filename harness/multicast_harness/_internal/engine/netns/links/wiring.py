@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Address, IPv6Address
 from typing import Protocol
 
+from multicast_harness._internal.plan.topology.static_routes import StaticRoute
 from multicast_harness._internal.plan.types.bonds import BondOptions
 from ..linux.host_ipv6 import HostIPv6
 from ..linux.messages import IGMPV2_REPORT_INTERVAL_MS, IGMPV3_REPORT_INTERVAL_MS
@@ -105,6 +106,10 @@ class HostSpec:
     """Whether the node's IPv4 default route uses this interface."""
     unreachable: tuple[IPv4Address, ...] = ()
     """The addresses in other subnets that no router can reach. Their routes use a nonexistent gateway."""
+    static_routes: tuple[StaticRoute, ...] = ()
+    """The routes of a plain host, which replace ``default_route`` and ``unreachable``."""
+    link_local: IPv6Address | None = None
+    """A link-local address that is usable at once, for a host without ``inet6``."""
     strict_reverse_path: bool = False
     loses_address: bool = False
     """Whether a step may remove the address, after which even a loose reverse path filter drops packets."""
@@ -114,6 +119,8 @@ class HostSpec:
     """
     forwards: bool = False
     """Whether the node is a router, whose kernel forwards unicast between the node's interfaces."""
+    proxy_arp: bool = True
+    """Whether a router's interface answers for the addresses behind the router."""
     bundle: BundleSpec | None = None
     managed: bool = True
     """Whether the lab configures the interface. Otherwise, the interface is left down."""

@@ -13,6 +13,7 @@ import socket
 from dataclasses import dataclass
 from functools import cache
 from ipaddress import IPv6Address, IPv6Interface
+from pathlib import Path
 
 from pyroute2.netlink.rtnl.ifaddrmsg import ifaddrmsg
 
@@ -70,6 +71,11 @@ def enable_on(interface: str) -> None:
     """
     for name, value in (("router_solicitations", 0), ("addr_gen_mode", _NO_ADDRESS), ("disable_ipv6", 0)):
         _write(f"{_SETTINGS}/{interface}/{name}", value)
+
+
+def is_enabled(interface: str) -> bool:
+    """Return False if the kernel's command line has disabled IPv6 on the interfaces of new namespaces."""
+    return Path(_SETTINGS, interface, "disable_ipv6").read_bytes().strip() == b"0"
 
 
 def _write(path: str, value: int) -> None:

@@ -13,7 +13,7 @@ import struct
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cache
-from ipaddress import IPv4Address, IPv4Interface
+from ipaddress import IPv4Address, IPv4Interface, IPv4Network, IPv6Network, ip_network
 from typing import Any, Final
 
 from pyroute2.netlink import nla, nlmsg
@@ -23,6 +23,7 @@ from pyroute2.netlink.rtnl.ndmsg import NUD_PERMANENT, ndmsg
 from pyroute2.netlink.rtnl.rtmsg import rtmsg
 
 from multicast_harness._internal.net.wire.membership import Address
+from multicast_harness._internal.plan.topology.static_routes import StaticRoute
 from .netlink import NLM_F_ACK, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE, NLM_F_REQUEST
 
 RTM_NEWLINK = 16
@@ -48,6 +49,8 @@ _RT_TABLE_MAIN = 254
 _RTPROT_STATIC = 4
 _RTN_UNICAST = 1
 _GATEWAY_METRIC = 10_000
+_LAST_RESORT_METRIC = 254 << 24
+"""The metric that the routes of every daemon beat. FRR reads its top byte as the administrative distance."""
 _RTNH_F_ONLINK = 4
 _RT_SCOPE_UNIVERSE, _RT_SCOPE_LINK = 0, 253
 """The route scopes from linux/rtnetlink.h. A directly connected address has link scope."""
@@ -440,17 +443,40 @@ def route(index: int, to: Address, *, gateway: IPv4Address | None = None) -> byt
     have to be in the interface's subnet. A route with a gateway has a high metric, so that a host's commands
     can add a better route.
     """
+    destination = ip_network((to, 0 if to.is_unspecified else to.max_prefixlen))
+    return _route(index, destination, gateway, metric=0 if gateway is None else _GATEWAY_METRIC)
+
+
+def static_route(index: int, planned: StaticRoute) -> bytes:
+    """Return the message that adds or replaces a route of a plain host."""
+    metric = _LAST_RESORT_METRIC if planned.is_last_resort else 0
+    return _route(
+        index, planned.destination, planned.gateway, metric=metric, is_connected=planned.is_gateway_connected
+    )
+
+
+def _route(
+    index: int,
+    to: IPv4Network | IPv6Network,
+    gateway: IPv4Address | None,
+    *,
+    metric: int,
+    is_connected: bool = False,
+) -> bytes:
     message = rtmsg()
     message["family"] = socket.AF_INET if to.version == 4 else socket.AF_INET6
-    message["dst_len"] = 0 if to.is_unspecified else to.max_prefixlen
+    message["dst_len"] = to.prefixlen
     message["table"] = _RT_TABLE_MAIN
     message["proto"] = _RTPROT_STATIC
     message["scope"] = _RT_SCOPE_LINK if to.version == 4 and gateway is None else _RT_SCOPE_UNIVERSE
     message["type"] = _RTN_UNICAST
-    message["attrs"] = [("RTA_DST", str(to)), ("RTA_OIF", index)]
+    attributes: Attributes = [("RTA_DST", str(to.network_address)), ("RTA_OIF", index)]
     if gateway is not None:
-        message["flags"] = _RTNH_F_ONLINK
-        message["attrs"] += (("RTA_GATEWAY", str(gateway)), ("RTA_PRIORITY", _GATEWAY_METRIC))
+        message["flags"] = 0 if is_connected else _RTNH_F_ONLINK
+        attributes.append(("RTA_GATEWAY", str(gateway)))
+    if metric:
+        attributes.append(("RTA_PRIORITY", metric))
+    message["attrs"] = attributes
     return encode(message, RTM_NEWROUTE, _CHANGE | NLM_F_CREATE | NLM_F_REPLACE)
 
 
@@ -509,23 +535,29 @@ def host_settings(index: int, settings: HostSettings) -> bytearray:
 
 @cache
 def _address_template(index: int, prefix_length: int, *, gone: bool) -> Template:
-    local, here = _sentinel(0, 4), _sentinel(1, 4)
+    local, here, broadcast = (_sentinel(place, 4) for place in range(3))
     message = ifaddrmsg()
     message["family"] = socket.AF_INET
     message["prefixlen"] = prefix_length
     message["index"] = index
-    message["attrs"] = [("IFA_ADDRESS", str(IPv4Address(here))), ("IFA_LOCAL", str(IPv4Address(local)))]
+    message["attrs"] = [
+        ("IFA_ADDRESS", str(IPv4Address(here))),
+        ("IFA_LOCAL", str(IPv4Address(local))),
+        ("IFA_BROADCAST", str(IPv4Address(broadcast))),
+    ]
     image = encode_change(message, RTM_DELADDR) if gone else encode_new(message, RTM_NEWADDR)
-    return Template(image, {"local": local, "here": here})
+    return Template(image, {"local": local, "here": here, "broadcast": broadcast})
 
 
 def address(index: int, interface: IPv4Interface, *, gone: bool = False) -> bytearray:
     """Return the netlink message that adds an IPv4 address to an interface or removes the address.
 
-    The address includes its prefix length.
+    The address includes its prefix length. A /31 or /32 has no broadcast address.
     """
-    packed = interface.ip.packed
-    return _address_template(index, interface.network.prefixlen, gone=gone).stamp(local=packed, here=packed)
+    packed, network = interface.ip.packed, interface.network
+    broadcast = network.broadcast_address.packed if network.num_addresses > 2 else bytes(4)
+    template = _address_template(index, network.prefixlen, gone=gone)
+    return template.stamp(local=packed, here=packed, broadcast=broadcast)
 
 
 @cache

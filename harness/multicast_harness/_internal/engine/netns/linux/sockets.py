@@ -23,9 +23,7 @@ from .interfaces import interface_of
 INTERFACE = "eth0"
 """The name of a lab host's network interface. A node with several interfaces uses other names."""
 INTERFACE_INDEX = 1000
-"""The interface index of a host's first interface.
-
-A node's additional interfaces use successively lower indexes.
+"""The interface index of a host's last interface. Its other interfaces have the preceding indexes.
 
 Low indexes are avoided because kernel modules may add devices (sit0, tunl0, ...) to a new namespace, and
 those devices are numbered from 2.

@@ -167,9 +167,8 @@ class Devices:
 
     def _wait_for_addresses(self, hosts: Iterable[PlanHost]) -> None:
         """Block until the kernel has set up the IPv6 addresses of the given hosts."""
-        own = (
-            host.name for host in hosts if host.address6 is not None and not self._state.has_commands(host)
-        )
+        addressed = (host for host in hosts if host.address6 is not None or self._plan.ipv6)
+        own = (host.name for host in addressed if not self._state.has_commands(host))
         wait_for_ipv6_addresses({name: self._fabric.host_fd(name) for name in own})
 
     def _bring_up_standby_links(self) -> None:

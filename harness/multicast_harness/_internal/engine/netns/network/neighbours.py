@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.neighbours import (
     MAX_SCALED_SPEED,
+    has_plain_hosts,
     multicast_clusters,
     resolves_neighbours,
     takes_unplanned_steps,
@@ -34,6 +35,7 @@ class StaticNeighbours:
         self._fabric = fabric
         self._routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
         self._next_hops = NextHops(plan.hosts, plan.links_after(0))
+        self._has_gateways = has_plain_hosts(plan)
         resolves = resolves_neighbours(plan)
         self._dynamic = {host.owner for host in plan.hosts if resolves or host.has_linux_state}
         """The hosts that use ARP and neighbour discovery, and that their peers resolve in the same way."""
@@ -142,6 +144,8 @@ class StaticNeighbours:
                 if only_routed or self._dynamic & {host.owner, other.owner}:
                     continue
                 self._direct.add((interface, address, other.owner))
+            elif not host.has_unicast_routes or (self._has_gateways and address.version == 4):
+                continue
             by.setdefault(interface, []).append((address, neighbour.mac))
         for interface, found in by.items():
             self._fabric.set_neighbours(interface, found)

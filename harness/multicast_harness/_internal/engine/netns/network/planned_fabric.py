@@ -7,13 +7,17 @@ from __future__ import annotations
 
 import os
 import socket
+from dataclasses import replace
 from ipaddress import IPv4Address, IPv6Address
 
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.neighbours import has_plain_hosts
+from multicast_harness._internal.plan.resolve.addresses6 import link_local
 from multicast_harness._internal.plan.resolve.device_names import is_cable
 from multicast_harness._internal.plan.settings.hosts import UNSOLICITED_V2_S, UNSOLICITED_V3_S
 from multicast_harness._internal.plan.topology.next_hops import Routes
+from multicast_harness._internal.plan.topology.static_routes import StaticRoutes, configured_prefix_length
 from multicast_harness._internal.plan.types.model import PeerKind, Plan, PlanHost, PlanLink, PlanSwitch
 from multicast_harness._internal.plan.workloads.real_programs import installed_clusters
 from multicast_harness._internal.scenario.profiles import DataPlane
@@ -38,12 +42,8 @@ def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -
     such bridges and bundles are emulated. Raises LabError if the planned network is impossible.
     """
     real = real or RealDevices(plan, possible=False)
-    routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
     switches = tuple(_switch_spec(switch, plan, real) for switch in plan.switches)
-    index = _first_index(plan)
-    hosts = tuple(
-        _host_spec(host, plan, routes, real.bundle(host.switch, host.port), index) for host in plan.hosts
-    )
+    hosts = _host_specs(plan, real)
     links = tuple(_link_spec(link, plan, real.bundle(*link.a)) for link in plan.links)
     bridges = tuple(real.bridges())
     if plan.live_ports:
@@ -53,10 +53,39 @@ def fabric_of(plan: Plan, wiring: MakeWiring, real: RealDevices | None = None) -
     return Fabric(switches=switches, hosts=hosts, links=links, wiring=wiring)
 
 
-def _first_index(plan: Plan) -> int:
-    """Return the index of each host's first interface. Raises HostError if corosync's index is taken."""
+def _host_specs(plan: Plan, real: RealDevices) -> tuple[HostSpec, ...]:
+    indexes = _interface_indexes(plan)
+    specs = [
+        _host_spec(host, plan, real.bundle(host.switch, host.port), indexes[host.name]) for host in plan.hosts
+    ]
+    if has_plain_hosts(plan):
+        static = StaticRoutes(plan)
+        return tuple(_as_plain_host(spec, plan, static) for spec in specs)
+    routes = Routes(plan.hosts, plan.switches, plan.links_after(0))
+    return tuple(_with_routes_of_model(spec, plan, routes) for spec in specs)
+
+
+def _interface_indexes(plan: Plan) -> dict[str, int]:
+    """Number the interfaces of each host in ascending order, because many programs use the first one."""
+    has_fixed_scope = _needs_first_adapter_index(plan)
+    indexes = {}
+    for host in plan.hosts:
+        if host.node:
+            continue
+        own = list(plan.interfaces_of(host.name))
+        if all(other.interface.startswith("eth") for other in own):  # the default route can be on any of them
+            own.sort(key=lambda other: (len(other.interface), other.interface))
+        for index, other in enumerate(own, INTERFACE_INDEX - len(own) + 1):
+            indexes[other.name] = index
+        if has_fixed_scope:
+            indexes[host.name] = _FIRST_ADAPTER_INDEX
+    return indexes
+
+
+def _needs_first_adapter_index(plan: Plan) -> bool:
+    """Return whether corosync needs the usual index of a first adapter. Raises HostError if it is taken."""
     if not any(cluster.has_fixed_scope for cluster in installed_clusters(plan)):
-        return INTERFACE_INDEX
+        return False
     fd = create_namespace()
     try:
         with inside(fd):
@@ -69,32 +98,30 @@ def _first_index(plan: Plan) -> int:
             f"this kernel assigns that index to {device} in every namespace",
             "use --backend virtual",
         )
-    return _FIRST_ADAPTER_INDEX
+    return True
 
 
 def _switch_spec(switch: PlanSwitch, plan: Plan, real: RealDevices) -> SwitchSpec:
     if real.is_patch_panel(switch.name):
         return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, bridged=False)
     own = switch.querier_ready.get(Dialect.MLD)
-    link_local = own.address if own is not None and switch.data_plane is DataPlane.LINUX_BRIDGE else None
-    if isinstance(link_local, IPv6Address) and not link_local.is_unspecified:
-        return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, link_local=link_local)
+    address = own.address if own is not None and switch.data_plane is DataPlane.LINUX_BRIDGE else None
+    if isinstance(address, IPv6Address) and not address.is_unspecified:
+        return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, link_local=address)
     is_vxlan = any(vxlan.name == switch.name for vxlan in plan.vxlans)
     is_real = switch.name in plan.real_switches
     bridged = not (switch.data_plane is DataPlane.OPENVSWITCH or is_vxlan or is_real or is_cable(switch.name))
     return SwitchSpec(name=switch.name, mac=switch.mac, mtu=switch.mtu, bridged=bridged)
 
 
-def _host_spec(
-    host: PlanHost, plan: Plan, routes: Routes, bundle: BundleSpec | None, first_index: int
-) -> HostSpec:
-    others = [other.name for other in plan.hosts if host.node and other.node == host.node]
+def _host_spec(host: PlanHost, plan: Plan, bundle: BundleSpec | None, index: int) -> HostSpec:
+    """Return the specification of an interface without its routes."""
     port = next(port for port in plan.switch(host.switch).ports if port.name == host.port)
     return HostSpec(
         name=host.name,
         mac=host.mac,
         address=host.address,
-        prefix_length=_prefix_length(host, plan),
+        prefix_length=configured_prefix_length(host, plan, is_plain=False),
         ipv6=plan.ipv6,
         loses_address=host.name in plan.changed_interfaces,
         switch=host.switch,
@@ -109,16 +136,35 @@ def _host_spec(
         inet6=_inet6(host, plan),
         cut=any(end.device == host.name for cable in plan.relayed for end in cable),
         interface=host.interface,
-        index=INTERFACE_INDEX - others.index(host.name) - 1 if others else first_index,
+        index=index,
         node=host.node,
-        routes=tuple(to for to, by in routes.of(host.owner).items() if by == host.name),
-        default_route=not host.node and host.kind is PeerKind.NODE and not host.lacks_default_route,
-        unreachable=_unreachable(host, plan, routes),
         strict_reverse_path=host.strict_reverse_path,
         forwards=host.forwards,
         bridged=any(host.name in vxlan.on_port for vxlan in plan.vxlans),
         bundle=bundle,
         managed=host.managed,
+    )
+
+
+def _as_plain_host(spec: HostSpec, plan: Plan, static: StaticRoutes) -> HostSpec:
+    host = plan.host(spec.name)
+    return replace(
+        spec,
+        prefix_length=configured_prefix_length(host, plan, is_plain=True),
+        link_local=link_local(host.mac) if spec.inet6 is None else None,
+        routes=static.host_routes(host),
+        static_routes=static.network_routes(host),
+        proxy_arp=host.forwards and static.needs_proxy_arp(host),
+    )
+
+
+def _with_routes_of_model(spec: HostSpec, plan: Plan, routes: Routes) -> HostSpec:
+    host = plan.host(spec.name)
+    return replace(
+        spec,
+        routes=tuple(to for to, by in routes.of(host.owner).items() if by == host.name),
+        default_route=not host.node and host.kind is PeerKind.NODE and not host.lacks_default_route,
+        unreachable=_unreachable(host, plan, routes),
     )
 
 
@@ -134,18 +180,6 @@ def _unreachable(host: PlanHost, plan: Plan, routes: Routes) -> tuple[IPv4Addres
     found = (other.address for other in plan.hosts if routes.lacks_gateway(host, other))
     subnet = plan.address_of(host).network
     return tuple(address for address in found if not host.lacks_default_route or address in subnet)
-
-
-def _prefix_length(host: PlanHost, plan: Plan) -> int:
-    """Return the prefix length with which an interface is configured.
-
-    An additional interface gets a /32 if an earlier interface has the same subnet. The kernel would otherwise
-    choose between the two routes by the order in which the interfaces last came up.
-    """
-    if not host.node:
-        return host.prefix_length or plan.prefix_length
-    first = next(other for other in plan.interfaces_of(host.name) if other.subnet == host.subnet)
-    return host.prefix_length if host.prefix_length and first is host else host.address.max_prefixlen
 
 
 def _inet6(host: PlanHost, plan: Plan) -> HostIPv6 | None:

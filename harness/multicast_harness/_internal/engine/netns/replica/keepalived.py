@@ -99,7 +99,7 @@ class Daemons:
         for folder in (*_PRIVATE, str(OWN_FILES), *self._check.folders):
             mounts.add_directory(Path(folder))
         for path, text in {**_RESOLVER, **self._files[host]}.items():
-            mounts.add_file(Path(path), text.encode())
+            mounts.mount_file(Path(path), text.encode())
         kernel.set_parent_death_signal(signal.SIGKILL)
 
     def _read(self, host: str, descriptor: int) -> None:

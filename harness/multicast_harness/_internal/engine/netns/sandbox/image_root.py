@@ -97,6 +97,11 @@ def attach_all(trees: Mapping[Path, int]) -> None:
         kernel.attach_mounts(tree, str(target))
 
 
+def has_all_users() -> bool:
+    """Return whether this process is outside any user namespace."""
+    return Path("/proc/self/uid_map").read_bytes().split() == [b"0", b"0", b"4294967295"]
+
+
 def _write(file: NodeFile) -> None:
     path = Path(file.path)
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -134,7 +139,7 @@ def _mount_overlay(root: Path) -> str:
     for name in ("upper", "work", "root"):
         Path("/run", name).mkdir()
     options = "lowerdir=.,upperdir=/run/upper,workdir=/run/work"
-    if Path("/proc/self/uid_map").read_bytes().split() != [b"0", b"0", b"4294967295"]:
+    if not has_all_users():
         options += ",userxattr"  # a user namespace cannot set the attributes that overlayfs uses by default
     try:
         # Without nodev, a device file in the image would give access to the host's watchdog or clock.

@@ -12,12 +12,13 @@ import select
 import signal
 import socket
 import struct
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NoReturn
 
+from multicast_harness._internal.engine.common.package_folders import PackageFolder
 from multicast_harness._internal.engine.common.priority import raise_own_priority
 from multicast_harness._internal.engine.common.programs import ProgramSettings, StartProgram
 from multicast_harness._internal.engine.control.host_protection import keeping_files_hidden
@@ -130,8 +131,17 @@ class WriteFiles:
     files: Mapping[str, str]
 
 
+@dataclass(frozen=True, slots=True)
+class CreateFolders:
+    """A request to create the missing folders of the host's packages in a device's sandbox."""
+
+    device: str
+    folders: tuple[PackageFolder, ...]
+
+
 InitRequest = (
     CreateSandbox
+    | CreateFolders
     | WriteFiles
     | StartProgram
     | EnterContainer
@@ -188,7 +198,8 @@ class _Disk:
     mounts: PrivateMounts
     image: NodeImage | None
     directories: dict[Path, None] = field(default_factory=dict)
-    files: dict[Path, bytes] = field(default_factory=dict)
+    files: dict[Path, tuple[bytes, bool]] = field(default_factory=dict)
+    """The content of each added file, and whether the file is executable."""
 
     @property
     def system(self) -> image_root.BootedSystem | None:
@@ -203,11 +214,11 @@ class _Disk:
         if is_new and self.image is not None:
             os.chown(directory, *self.image.process.owner)
 
-    def add_file(self, file: Path, content: bytes) -> None:
+    def add_file(self, file: Path, content: bytes, *, is_executable: bool = False) -> None:
         """Create or replace a private file. In an image, new files and folders belong to its user."""
-        created = [path for path in (file, *file.parents) if not path.exists()]
-        self.mounts.add_file(file, content)
-        self.files[file] = content
+        created = [path for path in (file, *file.parents) if not os.path.exists(path)]  # noqa: PTH110  may be unreadable
+        self.mounts.add_file(file, content, is_executable=is_executable)
+        self.files[file] = content, is_executable
         if self.image is not None:
             for path in created:
                 os.chown(path, *self.image.process.owner)
@@ -287,6 +298,8 @@ class _Init:
             case WriteFiles():
                 files = {file: content.encode() for file, content in request.files.items()}
                 self._add_paths(request.device, (), files)
+            case CreateFolders():
+                self._disks[request.device].mounts.create_folders(request.folders)
             case StartProgram():
                 return self._start(request, descriptors)
             case EnterContainer():
@@ -333,6 +346,8 @@ class _Init:
             for name, value in _CONTAINER_SYSCTLS if request.image.system is None else ():
                 with suppress(OSError):
                     Path("/proc/sys/net/ipv4", name).write_bytes(value)
+        elif self._settings is not None:
+            mounts.create_folders(self._settings.package_folders)
         standard = () if self._settings is None else ("/var/lib/corosync", "/run/lock")
         for folder in (*standard, *request.private):
             self._disks[device].add_directory(Path(folder))
@@ -350,17 +365,26 @@ class _Init:
 
     def _create_disk(self, request: CreateSandbox) -> None:
         """Continue in a new mount namespace with the initial files of a device."""
-        disk = _Disk(PrivateMounts(() if self._settings is None else self._settings.shared), request.image)
+        settings = self._settings
+        mounts = PrivateMounts(()) if settings is None else PrivateMounts(settings.shared, settings.requested)
+        disk = _Disk(mounts, request.image)
         self._enter_new_root(disk)
         state = _PERSISTENT_LAB_STATE if self._settings is None else _HOST_STATE
         for folder in _VOLATILE if request.image else (*_VOLATILE, *state):
             disk.mounts.replace_directory(Path(folder))
         OWN_FILES.mkdir()
+        if self._settings is not None and request.image is None:
+            disk.mounts.copy_etc()
         overridden = {file.path for file in disk.system.files} if disk.system else set()
-        if "/etc/hosts" not in overridden:
-            disk.add_file(Path("/etc/hosts"), self._hosts.encode())
-        if "/etc/hostname" not in overridden and (request.image or Path("/etc/hostname").exists()):
-            disk.add_file(Path("/etc/hostname"), f"{request.device}\n".encode())
+        names = {Path("/etc/hosts"): self._hosts, Path("/etc/hostname"): f"{request.device}\n"}
+        for file, text in names.items():
+            if str(file) in overridden:
+                continue
+            if request.image:
+                disk.add_file(file, text.encode())
+            elif file.exists() or file.name == "hosts":
+                disk.mounts.mount_file(file, text.encode())
+                disk.files[file] = text.encode(), False
         self._disks[request.device] = disk
 
     def _reuse_disk(self, request: CreateSandbox) -> None:
@@ -385,9 +409,9 @@ class _Init:
         with image_root.cloned_mounts((*devices, *map(Path, _VOLATILE), *disk.directories)) as kept:
             self._enter_new_root(disk)
             image_root.attach_all(kept)
-        for file, content in disk.files.items():
+        for file, (content, is_executable) in disk.files.items():
             if kept.keys().isdisjoint(file.parents):
-                disk.add_file(file, content)
+                disk.add_file(file, content, is_executable=is_executable)
 
     def _enter_new_root(self, disk: _Disk) -> None:
         kernel.setns(self._home, kernel.CLONE_NEWNS)
@@ -396,7 +420,13 @@ class _Init:
             requested = () if self._settings is None else self._settings.requested
             disk.mounts.enter_image(disk.image.root, requested, disk.system)
 
-    def _add_paths(self, device: str, directories: Sequence[str], files: Mapping[str, bytes]) -> None:
+    def _add_paths(
+        self,
+        device: str,
+        directories: Sequence[str],
+        files: Mapping[str, bytes],
+        executables: Collection[str] = (),
+    ) -> None:
         """Add private directories and files to the sandbox that this process has entered."""
         if not directories and not files:
             return
@@ -405,7 +435,7 @@ class _Init:
             for directory in directories:
                 disk.add_directory(Path(directory))
             for file, content in files.items():
-                disk.add_file(Path(file), content)
+                disk.add_file(Path(file), content, is_executable=file in executables)
 
     def _start(self, program: StartProgram, descriptors: list[int]) -> tuple[int, list[int]]:
         """Start a program in its own process group. The result is its process ID.
@@ -414,7 +444,7 @@ class _Init:
         init system of a booted node contains its process descriptor.
         """
         streams = descriptors[:3]
-        self._add_paths(program.host, program.private, program.files)
+        self._add_paths(program.host, program.private, program.files, program.executables)
         image = self._disks[program.host].image
         defaults = self._settings if image is None else image.process
         assert defaults is not None

@@ -1,9 +1,10 @@
 """Per-device sandboxes for running user programs in a lab.
 
 A sandbox combines one of the lab's network namespaces with its own host name, IPC objects and mounts.
-/etc/hosts contains the scenario's names. /run, /dev/shm and corosync's state directory are empty and private,
-and /proc and /sys reflect the sandbox. If the lab starts the programs itself, /tmp and the state directories
-below /var are private too. All other files come from the device's image, or are shared with the host.
+/etc/hosts contains the scenario's names. /run, /dev/shm and corosync's state directory are private, and /proc
+and /sys reflect the sandbox. If the lab starts the programs itself, /etc, /tmp and the state directories
+below /var are private too. /run and /var contain only the folders of the host's packages. All other files
+come from the device's image, or are shared with the host.
 The installed corosync uses the same files, but is a child of the lab (see ``isolation.join_sandbox``).
 
 All sandboxes share one PID namespace, whose init process creates the sandboxes. The init process exits when
@@ -20,6 +21,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from multicast_harness._internal.engine.common.package_folders import find_boot_folders
 from multicast_harness._internal.engine.common.programs import (
     ProgramSettings,
     ProgramStartError,
@@ -147,6 +149,9 @@ class Sandboxes:
     def _prepare(self, device: str, network: int) -> list[int]:
         """Prepare a device's sandbox for a user program. Return its console if the device has an image."""
         self.mount_namespace(device, network)
+        if self._settings is None and device not in self._in_use and self.image_of(device) is None:
+            # A persistent lab has the host's /var, and most such labs run no program at all.
+            self._require(init.CreateFolders(device, find_boot_folders()), f"cannot prepare /run on {device}")
         self._in_use.add(device)
         self.write_files(device)
         if self.image_of(device) is None:

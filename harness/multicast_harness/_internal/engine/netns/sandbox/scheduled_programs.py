@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import signal
+import stat
 from collections.abc import Mapping
 from functools import partial
 
@@ -139,6 +140,7 @@ class ScheduledPrograms:
                 path: program.fill_file((self._directory / source).read_bytes())
                 for path, source in program.files
             }
+            modes = {path: (self._directory / source).stat().st_mode for path, source in program.files}
         except (OSError, KeyError) as error:
             problem = f"the placeholder {error} was added to one of its files during the run"
             if isinstance(error, OSError):
@@ -152,6 +154,7 @@ class ScheduledPrograms:
             environment=dict(program.environment),
             private=program.private,
             files=files,
+            executables=frozenset(path for path, mode in modes.items() if mode & stat.S_IXUSR),
             may_exit=program.may_exit,
         )
 
