@@ -309,7 +309,7 @@ class TestSharedLab:
             == "textno\n"
         )
         assert "nothing-such: not found" in lab.run("exec", "n1", "--", "nothing-such", code=127)
-        assert "Permission denied" in lab.run("exec", "n1", "--", "/etc/hosts", code=126)
+        assert "Permission denied" in lab.run("exec", "n1", "--", "/etc/passwd", code=126)
         waiting = lab.start(
             "exec", "n1", "--", "sh", "-c", "trap 'exit 9' TERM; echo ready; while :; do sleep 0.1; done"
         )

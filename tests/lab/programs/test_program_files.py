@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from multicast_harness import open_lab, run_scenario, scenario_from_data
+from multicast_harness import ExitCode, open_lab, run_scenario, scenario_from_data
 from multicast_harness._internal.engine.common.package_folders import find_package_folders
 
 from tests.lab import another_user
@@ -110,7 +110,9 @@ programs:
 expect: [{{prints: app, line: "^{expected}$"}}]
 """
     )
-    assert run_scenario(file, backend="netns", folder=tmp_path, allow_programs=True).passed
+    assert (
+        run_scenario(file, backend="netns", folder=tmp_path, allow_programs=True).exit_code is ExitCode.PASSED
+    )
 
 
 def test_files_can_be_renamed_without_root():

@@ -15,12 +15,12 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-_STATE_FOLDERS = ("var/lib", "var/log", "var/cache")
+_STATE_FOLDERS = ("var/lib", "var/log", "var/cache", "var/spool")
 _FILE_LISTS = "var/lib/dpkg/info"
-_LISTED_PATH = re.compile(rb"\n/(var/(?:lib|log|cache)/[^\n]+)")
+_LISTED_PATH = re.compile(rb"\n/(var/(?:lib|log|cache|spool)/[^\n]+)")
 _SYSTEM_IDS = range(1, 1000)
 _TMPFILES_FOLDER = re.compile(
-    r"^[dD]!?[ \t]+(?:/var(?=/run/))?(/(?:run|var/lib|var/log|var/cache)/[^\s%]+)((?:[ \t]+\S+)*)",
+    r"^[dD]!?[ \t]+(?:/var(?=/run/))?(/(?:run|var/(?:lib|log|cache|spool))/[^\s%]+)((?:[ \t]+\S+)*)",
     re.MULTILINE,
 )
 """Matches a folder in tmpfiles.d(5), followed by its optional mode, user and group."""

@@ -41,7 +41,7 @@ EXIT = struct.Struct("ii")
 _VOLATILE = ("/run", "/dev/shm")  # noqa: S108  replaced by private mounts
 """The directories that are empty again after a boot."""
 _PERSISTENT_LAB_STATE = ("/var/lib/corosync",)
-_HOST_STATE = ("/tmp", "/var/tmp", "/var/lib", "/var/log", "/var/cache")  # noqa: S108
+_HOST_STATE = ("/tmp", "/var/tmp", "/var/lib", "/var/log", "/var/cache", "/var/spool")  # noqa: S108
 CREATED_KINDS = ("mnt", "uts", "ipc")
 """The namespaces in the response to ``CreateSandbox``."""
 CONTAINER_KINDS = ("pid", "mnt", "cgroup", CGROUP_MEMBERS)
