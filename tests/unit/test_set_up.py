@@ -1,5 +1,6 @@
 """``.ci/set-up`` on a system that lacks everything: the programs in its path only note what is asked."""
 
+import re
 import subprocess
 from pathlib import Path
 
@@ -96,3 +97,38 @@ def test_uninstallable_requirement_is_reported_with_hint(tmp_path, python, user)
     assert ran.returncode == 1
     assert ran.stderr == f"set-up: {python} is missing; fix: apt-get install python3 python3-venv\n"
     assert notes == []
+
+
+@pytest.mark.parametrize(
+    ("command", "passed_on"),
+    [
+        ("update-rc.d ssdp defaults", "ssdp defaults-disabled"),
+        ("update-rc.d ssdp defaults 19 21", "ssdp defaults-disabled"),
+        ("update-rc.d -f ssdp defaults", "-f ssdp defaults-disabled"),
+        ("update-rc.d ssdp start 20 2 3 4 5 .", "ssdp defaults-disabled"),
+        ("update-rc.d ssdp stop 20 0 1 6 .", "ssdp defaults-disabled"),
+        ("update-rc.d ssdp enable", None),
+        ("update-rc.d -f ssdp enable 2", None),
+        ("update-rc.d ssdp disable", "ssdp disable"),
+        ("update-rc.d -f ssdp remove", "-f ssdp remove"),
+        ("deb-systemd-helper enable ssdp.service", "update-state ssdp.service"),
+        ("deb-systemd-helper --user reenable ssdp.service", "--user update-state ssdp.service"),
+        ("deb-systemd-helper --quiet was-enabled ssdp.service", "--quiet was-enabled ssdp.service"),
+        ("deb-systemd-invoke start ssdp.service", None),
+        ("invoke-rc.d ssdp start", None),
+    ],
+)
+def test_wrappers_pass_on_no_call_that_enables_or_starts_a_service(tmp_path, command, passed_on):
+    name, *arguments = command.split()
+    fake = tmp_path / "fake"
+    fake.write_text('#!/bin/sh\necho "$*"\n', encoding="utf-8")
+    fake.chmod(0o755)
+    script = re.sub(r"/usr/s?bin/\S+", str(fake), (WRAPPERS / name).read_text(encoding="utf-8"))
+    ran = subprocess.run(
+        ("/bin/sh", "-c", script, name, *arguments),
+        env={"PATH": str(tmp_path)},
+        capture_output=True,
+        text=True,
+        check=True,
+    )
+    assert ran.stdout.splitlines() == ([] if passed_on is None else [passed_on])
