@@ -71,6 +71,17 @@ def test_each_seed_and_shard_searches_other_schedules(pytester):
     assert len(summaries) == 4
 
 
+@pytest.mark.slow
+def test_passing_search_prints_its_schedules_and_limits_in_one_line(pytester, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "200")
+    pytester.makefile(".scenario.yaml", two=NETWORK + STREAM)
+    result = pytester.runpytest(pytester.makepyfile(test_two=EXPECTATIONS))
+    result.assert_outcomes(passed=2)
+    lines = [line for line in result.outlines if "3 schedules passed" in line]
+    assert len(lines) == 2
+    assert all("test_stream" in line and "clock skew" in line for line in lines)
+
+
 @pytest.mark.lab
 def test_saved_schedule_becomes_a_test_that_needs_no_hypothesis(pytester, monkeypatch):
     try:

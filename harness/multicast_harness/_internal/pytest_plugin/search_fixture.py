@@ -17,9 +17,10 @@ from ..engine.runner.paths import relative_path
 from ..errors import ArgumentError, ExitCode
 from ..search.faults.loop import Budget, import_generator
 from ..search.faults.nemesis import Experiment, Invariant
-from ..search.faults.result import ENVIRONMENT_NOTES, SearchFailure, SearchResult
+from ..search.faults.result import ENVIRONMENT_NOTES, LIMITS, SearchFailure, SearchResult
 from ..search.faults.space import Faults
 from ..testing.fixture import LabFailure
+from ..text import count
 from ..verdict.acceptance import unaccepted
 from . import lab_fixture, lab_results
 from .progress import show_progress
@@ -169,6 +170,9 @@ class FaultSearch:
         if result.exit_code is not ExitCode.PASSED:
             raise SearchFailure(result, text)
         item.user_properties.append((REMARK, "; ".join((result.summary, *result.caveats))))
+        if not config.getoption("--harness-notes"):
+            passed = count(len(result.passed), "schedule")
+            tell(config, f"{item.nodeid}: {passed} passed; not tested: {', '.join(LIMITS.values())}")
 
     def _show_progress(self, activity: str) -> None:
         if time.monotonic() >= self._shown_s + _PROGRESS_EVERY_S:
