@@ -131,6 +131,9 @@ def forged_packet(draft: Draft) -> None:
         packet = {"protocol": "mld" if draft.group == GROUP6 else "igmp"}
     elif kind != "leave" and draft.likely(0.7):
         packet |= newest
+        if kind == "report":
+            records = ("is-include", "is-exclude", "to-include", "to-exclude", "allow", "block")
+            packet["record"] = rng.choice(records)
     all_hosts = "ff02::1" if draft.has_ipv6 else "224.0.0.1"
     packet |= draft.pick({"mac": ("02:00:00:00:99:01",), "destination": (all_hosts,), "ttl": (2,)})
     packet |= draft.pick({"router_alert": ("off",)}, 0.2)

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from multicast_harness._internal.engine.common.forged_frames import frame_of
 from multicast_harness._internal.engine.runner import plan_file
+from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import HeaderCheck
 from multicast_harness._internal.net.wire import igmp, mld, pim
@@ -176,6 +177,43 @@ def test_forged_query_has_scaled_timers_and_planned_destination():
     frame = frame_of(to_switch, speed=1)
     assert frame[:6].hex(":") == plan.switches[0].mac
     assert igmp.parse_igmp_frame(frame).destination == plan.switches[0].address
+
+
+def forged_report(report: str):
+    text = (
+        "scenario: A forged report\nduration: 2s\n"
+        "network: {switches: {sw1: {profile: class-c}}, nodes: {n1: {on: sw1}}}\n"
+        f"timeline: [{{at: 1s, forge: {{node: n1, report: {{{report}}}}}}}]\n"
+    )
+    (plan,) = build_all(Path("forged.scenario.yaml"), text=text)
+    return plan.actions[0]
+
+
+@pytest.mark.parametrize(
+    ("fields", "number", "described"),
+    [
+        ("record: is-include, sources: [192.0.2.1]", 1, "with the record is-include 192.0.2.1"),
+        ("record: is-exclude", 2, "with the record is-exclude (version 3)"),
+        ("record: to-include, sources: [192.0.2.1]", 3, "with the record to-include 192.0.2.1"),
+        ("record: to-include", 3, "a leave for 239.1.1.1"),
+        ("record: to-exclude, sources: [192.0.2.1]", 4, "with the record to-exclude 192.0.2.1"),
+        ("sources: []", 4, "a report for 239.1.1.1 (version 3)"),
+        ("record: allow", 5, "with the record allow"),
+        ("sources: [192.0.2.1]", 5, "a report for 239.1.1.1 from 192.0.2.1"),
+        ("record: block, sources: [192.0.2.1]", 6, "with the record block 192.0.2.1"),
+    ],
+)
+def test_forged_report_has_the_record_type_of_rfc_9776(fields, number, described):
+    action = forged_report(f"version: 3, group: 239.1.1.1, {fields}")
+    (record,) = igmp.parse_igmp_frame(frame_of(action.forgery)).message.records
+    assert record.type == number
+    assert described in action.text
+
+
+@pytest.mark.parametrize(("group", "version"), [("239.1.1.1", 3), ("'ff15::1'", 2)])
+def test_record_type_requires_a_version_with_records(group, version):
+    with pytest.raises(ScenarioError, match=f"record type requires version {version}"):
+        forged_report(f"group: {group}, record: block")
 
 
 def test_forged_mld_messages_have_link_local_source():

@@ -38,6 +38,14 @@ MAX_REPETITIONS = 10_000
 
 Each repetition adds one action to the plan and one record to the run.
 """
+_RECORD_TYPES = {
+    "is-include": RecordType.IS_IN,
+    "is-exclude": RecordType.IS_EX,
+    "to-include": RecordType.TO_IN,
+    "to-exclude": RecordType.TO_EX,
+    "allow": RecordType.ALLOW,
+    "block": RecordType.BLOCK,
+}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -169,7 +177,7 @@ def _message(frame: ForgedPacket, source: Address) -> Message | Hello:
                 max_response_s=frame.max_response,
             )
         case ForgedReport(has_records=True):
-            kind = RecordType.ALLOW if frame.sources else RecordType.TO_EX
+            kind = _RECORD_TYPES[frame.record or ("allow" if frame.sources else "to-exclude")]
             return RecordReport(records=(_record(kind, frame.group, frame.sources),))
         case ForgedReport():
             return Report(version=frame.spoken_version, group=frame.group)
@@ -204,7 +212,6 @@ def _text(host: PlanHost, forgery: Forgery) -> str:
 
 def _describe_message(message: Message | Hello, dialect: Dialect) -> str:
     a = "a" if dialect is Dialect.IGMP else "an MLD"
-    records = f"(version {dialect.records_version})"
     match message:
         case Hello():
             return f"a PIM hello with hold time {seconds(message.hold_time_s)}"
@@ -216,12 +223,22 @@ def _describe_message(message: Message | Hello, dialect: Dialect) -> str:
             return f"{a} report for {message.group} (version {message.version})"
         case Leave():
             return f"{a} leave for {message.group}"
-        case RecordReport(records=(record,)) if record.type is RecordType.TO_IN:
-            return f"{a} leave for {record.group} {records}"
         case RecordReport(records=(record,)):
-            return f"{a} report for {record.group}{_listed(record.sources, ' from ')} {records}"
+            return f"{a} {_describe_record(record)} (version {dialect.records_version})"
         case _:
             raise AssertionError(message)
+
+
+def _describe_record(record: GroupRecord) -> str:
+    """Describe a group record. A plain join or leave does not need its record type."""
+    match record.type, bool(record.sources):
+        case RecordType.TO_IN, False:
+            return f"leave for {record.group}"
+        case (RecordType.TO_EX, False) | (RecordType.ALLOW, True):
+            return f"report for {record.group}{_listed(record.sources, ' from ')}"
+        case _:
+            name = next(name for name, kind in _RECORD_TYPES.items() if kind is record.type)
+            return f"report for {record.group} with the record {name}{_listed(record.sources, ' ')}"
 
 
 def _listed(addresses: Iterable[object], before: str) -> str:

@@ -204,11 +204,16 @@ class ForgedQuery(ForgedFrame):
 
 
 class ForgedReport(ForgedFrame):
-    """A membership report for a group. In IGMPv3 and MLDv2, it can be limited to specific ``sources``."""
+    """A membership report for a group. In IGMPv3 and MLDv2, it has a ``record`` type and ``sources``."""
 
     group: Group = Field(description="The group to report.")
-    sources: AnyAddresses = Field(
-        (), description="Request traffic from these sources only (IGMPv3 and MLDv2 only)."
+    sources: AnyAddresses = Field((), description="The sources of the group record (IGMPv3 and MLDv2 only).")
+    record: Literal["is-include", "is-exclude", "to-include", "to-exclude", "allow", "block"] | None = Field(
+        None,
+        description=(
+            "The type of the group record (IGMPv3 and MLDv2 only). Defaults to allow if there are sources, "
+            "and otherwise to to-exclude."
+        ),
     )
 
     def addresses(self) -> Iterator[Address]:
@@ -219,8 +224,9 @@ class ForgedReport(ForgedFrame):
 
     @model_validator(mode="after")
     def _check_version_support(self) -> Self:
-        if self.sources and not self.has_records:
-            message = f"a report with sources requires version {self.dialect.records_version}"
+        if (self.sources or self.record) and not self.has_records:
+            content = "sources" if self.sources else "a record type"
+            message = f"a report with {content} requires version {self.dialect.records_version}"
             raise ValueError(message)
         return self
 
