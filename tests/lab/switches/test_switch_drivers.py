@@ -18,6 +18,7 @@ from multicast_harness._internal.engine.netns.linux.netlink import NetlinkSocket
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.engine.netns.network.devices import Devices
 from multicast_harness._internal.engine.netns.recording.clock import Clock
+from multicast_harness._internal.engine.netns.switches import vswitchd
 from multicast_harness._internal.net.protocols.causes import CauseKind
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.effects import Unregistered
@@ -310,6 +311,22 @@ def test_kernel_bridge_records_querier_expiry(tmp_path: Path) -> None:
 def short_of_memory(switch: PlanSwitch) -> PlanSwitch:
     igmp = replace(switch.behaviour[Dialect.IGMP], other_querier_interval_s=1.0)
     return replace(switch, behaviour=ByProtocol({Dialect.IGMP: igmp}))
+
+
+@pytest.mark.parametrize("profile", ["linux-bridge", "ovs-strict", "ovs-strict, emulated: on", "class-c"])
+def test_listed_members_omit_router_ports_and_groups_that_are_always_flooded(tmp_path, profile):
+    if profile == "ovs-strict" and vswitchd.missing() is not None:
+        pytest.skip("Open vSwitch is not installed; fix: apt-get install openvswitch-switch")
+    group = IPv4Address("239.1.1.1")
+    with bench(tmp_path, profile) as on:
+        on.stage.ports([general_query(Dialect.IGMP)])
+        on.until("a router port", partial(on.lines, table="router-port", port="p1"))
+        assert on.devices.members_of(group) == {"sw1": []}
+        request = group.packed + on.devices._plan.host("n3").address.packed
+        on.open("n3", socket.AF_INET).setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, request)
+        on.until("a member", partial(on.lines, group=str(group), port="p3"))
+        assert on.devices.members_of(group) == {"sw1": ["p3 (n3)"]}
+        assert on.devices.members_of(IPv4Address("224.0.0.251")) == {}
 
 
 def test_kernel_bridge_records_blocked_source(tmp_path: Path) -> None:

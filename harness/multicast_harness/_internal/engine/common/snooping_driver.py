@@ -264,6 +264,11 @@ class SnoopingDriver(ABC):
         """
         self.keeps_reports_from_nodes = kept
 
+    def has_member(self, group: Address, port: str) -> bool:
+        """Return whether the membership table lists a port for a group."""
+        plane = self._planes.get(Dialect.of(group))
+        return plane is not None and port in plane.tables.members.get(group, {})
+
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
         """Return whether the switch is ready to forward a group's traffic from the given sources to a port.
 

@@ -290,15 +290,16 @@ class Devices:
         return ports or tuple(host.interface for host in self._plan.hosts if device in {host.name, host.node})
 
     def members_of(self, group: Address) -> dict[str, list[str]]:
-        """Return the member ports of a group on each snooping switch, formatted as ``p3 (n3)``."""
+        """Return the member ports of a group on each switch that prunes it, formatted as ``p3 (n3)``."""
         return {
             switch.name: [
                 f"{port.name} ({port.peer})"
                 for port in switch.ports
-                if self._switches[switch.name].knows(group, port.name)
+                if self._switches[switch.name].has_member(group, port.name)
             ]
             for switch in self._plan.switches
             if (behaviour := self._behaviours.get((Dialect.of(group), switch.name))) and behaviour.snooping
+            if not behaviour.never_prunes(group)
         }
 
     def nsenter_commands(self) -> str:

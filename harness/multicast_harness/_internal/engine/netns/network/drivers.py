@@ -37,6 +37,9 @@ class SwitchDriver(Protocol):
     def start(self) -> None:
         """Start the switch."""
 
+    def has_member(self, group: Address, port: str) -> bool:
+        """Return whether the membership table lists a port for a group."""
+
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
         """Return whether a switch port is ready to receive a group from the given sources.
 

@@ -185,6 +185,10 @@ class KernelBridge:
         """
         return self._behaviour.effective_querier() is None or self._queried_s > 0
 
+    def has_member(self, group: Address, port: str) -> bool:
+        """Return whether the membership table lists a port for a group."""
+        return (group, port) in self._members
+
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
         """Return whether a bridge port is ready to receive a group from the given sources.
 

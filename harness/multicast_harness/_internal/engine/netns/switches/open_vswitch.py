@@ -188,6 +188,10 @@ class OpenVSwitch:
         self._note_static_ports((), self._behaviour)
         self._advance_clock()
 
+    def has_member(self, group: Address, port: str) -> bool:
+        """Return whether the membership table lists a port for a group."""
+        return (port, group) in self._known
+
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:  # noqa: ARG002
         """Return whether a switch port is ready to receive a group.
 

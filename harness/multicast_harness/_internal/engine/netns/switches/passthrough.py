@@ -15,6 +15,11 @@ class PassthroughSwitch:
     def start(self) -> None:
         """Do nothing, because the device forwards as soon as it is created."""
 
+    def has_member(self, group: Address, port: str) -> bool:
+        """Return False, because the device has no membership table."""
+        del group, port
+        return False
+
     def knows(self, group: Address, port: str, sources: tuple[Address, ...] = ()) -> bool:
         """Return whether a port is ready to receive a group.
 
