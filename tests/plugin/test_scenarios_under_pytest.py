@@ -429,6 +429,36 @@ def test_html_reports_show_the_run(pytester: pytest.Pytester, scenario: Scenario
     assert "replay: mcast run" in (pytester.path / "out.html").read_text("utf-8")
 
 
+TIMEOUT_PLUGIN = """
+import pytest
+from multicast_harness._internal.engine.runner.pool import Pool
+
+poll = Pool.poll
+
+def poll_until_timeout(pool, key, timeout_s):
+    '''Fail the waiting test, as the signal handler of pytest-timeout does, once its lab is running.'''
+    if any(b'"membership"' in path.read_bytes() for path in Path().glob(".harness/a-slow-*/run.jsonl")):
+        Pool.poll = poll
+        pytest.fail("Timeout")
+    return poll(pool, key, timeout_s)
+
+Pool.poll = poll_until_timeout
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("warm_python")
+def test_timeout_of_a_test_cancels_its_lab(pytester: pytest.Pytester, scenario: Scenario, fakes: str) -> None:
+    scenario("a", "slow", speed=1, duration="600s")
+    scenario("b", "good")
+    pytester.makeconftest(f"{fakes}from pathlib import Path\n{TIMEOUT_PLUGIN}")
+
+    result = pytester.runpytest_subprocess("--harness-backend=fake", "--harness-jobs=1", timeout=LIMIT_S)
+
+    result.assert_outcomes(failed=1, passed=1)
+    assert (pytester.path / ".harness/a-slow-fake-1/fake.log").read_text("ascii").endswith("torn down\n")
+
+
 @pytest.mark.slow
 def test_ctrl_c_tears_down_labs_and_exits(pytester: pytest.Pytester, scenario: Scenario) -> None:
     scenario("a", "slow", speed=1, duration="60s")

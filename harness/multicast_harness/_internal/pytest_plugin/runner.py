@@ -75,9 +75,15 @@ class Runner:
     def wait(self, key: str) -> Outcome:
         """Wait for a queued run and return its outcome.
 
-        Raises KeyboardInterrupt if the user interrupts the wait.
+        Raises KeyboardInterrupt if the user interrupts the wait. If a plugin such as pytest-timeout ends the
+        test, the run is cancelled, so that its lab does not delay the next tests.
         """
-        outcome = self._runs.wait(self._keys.pop(key))
+        run = self._keys.pop(key)
+        try:
+            outcome = self._runs.wait(run)
+        except (Exception, pytest.fail.Exception, pytest.skip.Exception):
+            self._runs.cancel(run)
+            raise
         if self._measured is not None:
             self._measured.add(key, outcome)
         return outcome
