@@ -129,8 +129,7 @@ FAULTS = {
         "sub",
         "fd00::9",
     ),
-    "routed mDNS": (ROUTED, MDNS, f"{RECEIVE} {MDNS}", "r1", "link-local"),
-    "routed IPv6 mDNS": (f"ipv6: on, {ROUTED}", MDNS6, f"{RECEIVE} {MDNS6}", "r1", "link-local"),
+    "mDNS in one subnet without a path": (f"{TWO}, {APART}", MDNS, f"{RECEIVE} {MDNS}", "sw1", "no layer 2"),
     "unread socket": (FLAT, "", "bind join", "sub", "queue"),
 }
 
@@ -164,6 +163,42 @@ def test_a_filter_that_a_program_installs_is_named(opened, node, command, device
         start(lab, "pub", "send --period 10")
         lab.sleep(400)
     assert_loss(lab, device, detail)
+
+
+@pytest.mark.parametrize(
+    ("network", "options"), [(ROUTED, MDNS), (f"ipv6: on, {ROUTED}", MDNS6)], ids=["IPv4", "IPv6"]
+)
+def test_link_local_traffic_is_not_lost_beyond_its_link(opened, network, options):
+    with opened(network) as lab:
+        start(lab, "sub", f"{RECEIVE} {options}")
+        start(lab, "pub", f"send {options}")
+        lab.sleep(10)
+        assert "sub waits for the link-local" in lab.describe()
+    assert not stored_losses(lab)
+
+
+def test_link_local_traffic_of_other_links_is_not_mentioned_if_the_receiver_has_a_neighbour(opened):
+    with opened(ROUTED.replace("sub: {", "near: {on: sw2}, sub: {")) as lab:
+        start(lab, "sub", f"{RECEIVE} {MDNS}")
+        for node in ("pub", "near"):
+            start(lab, node, f"send {MDNS}")
+        lab.sleep(10)
+        assert "link-local" not in lab.describe()
+    assert not stored_losses(lab)
+
+
+def test_a_bridge_that_a_program_has_built_is_named(opened):
+    nodes = "nodes: {pub: {on: sw1}, sub: {on: sw2}, br: {nics: {eth0: {on: sw1}, eth1: {on: sw2}}}}"
+    build = "ip link add br0 up type bridge; ip link set eth0 master br0; ip link set eth1 master br0"
+    with opened(f"switches: {{sw: {{count: 2, profile: unmanaged}}}}, {nodes}") as lab:
+        lab.nodes["br"].run("sh", "-ec", f"PATH=$PATH:/usr/sbin; {build}")
+        start(lab, "sub", RECEIVE)
+        start(lab, "pub", "send")
+        lab.sleep(5)
+        assert "multicast loss" not in lab.describe()
+        lab.nodes["br"].run("sh", "-ec", "PATH=$PATH:/usr/sbin; ip link set eth1 nomaster")
+        lab.sleep(5)
+    assert_loss(lab, "br", "from eth0 to eth1")
 
 
 def test_a_rule_that_a_program_installs_on_a_router_is_named(opened):

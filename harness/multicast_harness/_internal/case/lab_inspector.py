@@ -43,11 +43,12 @@ class LabInspector:
             result = check_passage(facts, passage.host, flow, (incoming, outgoing), size=passage.size)
             if result is None:
                 continue
-            number, sender, came_in, goes_out = passage.key
+            _, sender, came_in, goes_out = passage.key
             yield HostChecked(
                 at_s=at_s,
                 host=passage.host,
-                stream=number,
+                stream=0 if passage.channel else stream.number,
+                channel=passage.channel,
                 sender=sender,
                 incoming=came_in,
                 outgoing=goes_out,

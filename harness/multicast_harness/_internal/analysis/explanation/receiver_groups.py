@@ -43,6 +43,14 @@ def explain_not_wanted(case: TracedDatagram) -> str:
     return "" if _has_listener(case) else _missing_membership(case, intervals)
 
 
+def is_watched_at_interface(case: TracedDatagram) -> bool:
+    """Return whether the receiver is not a member, so that a datagram counts if it reaches the interface."""
+    if case.is_observed or case.receiver not in case.stream.watchers:
+        return False
+    is_member = case.network.history.members.is_member(case.stream.number, case.receiver, case.at_s)
+    return not is_member and bool(explain_not_wanted(case))
+
+
 def downstream_interfaces(case: TracedDatagram) -> list[str]:
     """Return the interfaces whose members the receiver reports, if it is the upstream side of a proxy."""
     if stays_on_link(case.stream.group):

@@ -31,7 +31,7 @@ from .reasons import Evidence, cause_of_drop, consequence, is_transient, root_ca
 from .receiver_groups import downstream_interfaces, explain_not_reported, has_member
 from .subject import TracedDatagram
 
-_LOCAL_GROUPS = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
+LINK_SCOPE_RULES = {"igmp": "RFC 5771 section 4", "mld": "RFC 4291 section 2.7"}
 MEMBERSHIP_RULE = "RFC 7761 section 3.1"
 PROXY_RULE = "RFC 4605 section 3"
 _TTL = "RFC 1812 section 5.3.1"
@@ -226,7 +226,7 @@ def _why_not_forwarded(case: TracedDatagram, crossing: RouterCrossing, between: 
     hops = "TTL" if group.version == 4 else "hop limit"
     if stays_on_link(group):
         why = f"does not forward {group}, regardless of the {hops}, because the group has link-local scope"
-        return why, _LOCAL_GROUPS[case.protocol]
+        return why, LINK_SCOPE_RULES[case.protocol]
     if ttl < 1:
         return f"does not receive the datagram, because its {hops} has expired", _TTL
     if ttl == 1:

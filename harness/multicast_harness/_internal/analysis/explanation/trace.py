@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.resolve.device_names import chassis_of, is_cable
-from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
 from multicast_harness._internal.plan.topology.bonds import HOST_PORT
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 from multicast_harness._internal.plan.types.model import Cast, End, Plan, PlanStream
@@ -30,7 +29,8 @@ from .configured_names import with_configured_names, with_port_names
 from .filters import explain_partition, filter_hop
 from .firewalls import describe_programs, trace_linux_state
 from .hosts import receiver_hop, sender_hop
-from .lab_hosts.findings import HOST_KINDS, with_host_findings
+from .lab_hosts.bridges import joining_hosts
+from .lab_hosts.findings import HOST_KINDS, with_unplanned_state
 from .lab_hosts.passages import Passage, passages
 from .model import Explanation, Hop, HopKind
 from .network_state import DirectedLink, NetworkState, format_end
@@ -43,7 +43,7 @@ from .port_faults import (
     separating_faults,
 )
 from .reasons import root_causes, sentences, with_chassis_names
-from .receiver_groups import explain_not_wanted
+from .receiver_groups import explain_not_wanted, is_watched_at_interface
 from .routed_path import networks, router_hop
 from .storms import trace_storm_control
 from .subject import BridgeAssumption, TracedDatagram, link_effect
@@ -84,7 +84,7 @@ def explain(history: History, stream: PlanStream, sender: str, receiver: str, at
 
 
 def unexplained_passages(history: History, stream: PlanStream) -> Iterator[Passage]:
-    """Yield the passages of a stream's last datagram to the members that lost it, unless the network did."""
+    """Yield the passages of a stream's last datagram to the hosts that lost it, unless the network did."""
     number = _number(history, stream, history.plan.duration_s)
     at_s = stream.sent_at(number)
     network = NetworkState(history, at_s)
@@ -92,9 +92,14 @@ def unexplained_passages(history: History, stream: PlanStream) -> Iterator[Passa
         case = TracedDatagram(
             network=network, stream=stream, sender=sender, receiver=receiver, at_s=at_s, tracer=hops_between
         )
-        if _delivered(case, number) is not False or explain_not_wanted(case):
+        if _delivered(case, number) is not False:
             continue
-        if all(hop.passes is not False or hop.kind in HOST_KINDS for hop in hops_between(case)):
+        if is_watched_at_interface(case):
+            is_unexplained = _reaches(tuple(hops_between(case)))
+        else:
+            stops = (hop for hop in hops_between(case) if hop.passes is False)
+            is_unexplained = not explain_not_wanted(case) and all(hop.kind in HOST_KINDS for hop in stops)
+        if is_unexplained:
             yield from passages(case)
 
 
@@ -173,8 +178,8 @@ def _explain_hops(case: TracedDatagram, number: int, delivered: bool | None) -> 
             if _reaches(other, receiver_too=member) is delivered:
                 hops, network = other, like.network
                 break
-    if delivered is False and member:
-        hops = with_host_findings(between_cluster_interfaces(case), number, hops)
+    if delivered is False:
+        hops = with_unplanned_state(case, number, hops, _hops_in_network)
     return _assemble(replace(case, network=network), hops, _summary(case, hops, delivered), delivered)
 
 
@@ -441,39 +446,19 @@ def _blocked_ports(case: TracedDatagram) -> list[str]:
     return [port for port in ports if network.port_status(port, "", case.at_s)[0] is PortStatus.BLOCKING]
 
 
-def _joining_hosts(plan: Plan, start: str, goal: str) -> tuple[str, ...]:
-    """Return the hosts with Linux state on a shortest path between two switches, in path order.
-
-    Their own bridges or routes may join networks that the plan does not connect. The result is empty if
-    there is no such path.
-    """
-    hosts = set(plan.linux_hosts)
-    edges = [(link.a[0], link.b[0]) for link in plan.links]
-    edges += ((host.owner, host.switch) for host in plan.hosts if host.owner in hosts)
-    for port in plan.live_ports:
-        edges += ((plan.host(port.members[0].host).owner, vlan.switch) for vlan in port.vlans)
-    before = breadth_first_search(goal, adjacency_lists(edges).__getitem__)
-    found = []
-    device = start
-    while device in before and device != goal:
-        device = before[device]
-        if device in hosts:
-            found.append(device)
-    return tuple(found)
-
-
 def _hops_without_path(case: TracedDatagram) -> Iterator[Hop]:
     """Yield the hops between two networks that the plan does not connect, although a Linux host may."""
     network, stop = case.network, _no_path_hop(case)
     first, last = own_links(network, case.enters_at or case.sender, case.receiver)
     ends = {network.hosts[name].owner for name in (case.sender, case.receiver)}
-    hosts = _joining_hosts(network.plan, first.far.device, last.near.device)
+    hosts = joining_hosts(case, first.far.device, last.near.device)
     if not hosts or (stop.because and ends.issuperset(hosts)):
         yield stop
         return
+    state = '"linux" commands' if set(hosts) <= set(network.plan.linux_hosts) else "bridge configuration"
     why = (
         f"the only path from {first.far.device} to {last.near.device} leads through {format_names(hosts)}, "
-        'whose "linux" commands this explanation cannot evaluate'
+        f"whose {state} this explanation cannot evaluate"
     )
     unknown = sentences(network, why, *stop.because[:2]).removesuffix(".")
     yield _cable_hop(case, first)

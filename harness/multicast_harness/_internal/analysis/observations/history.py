@@ -119,8 +119,8 @@ class History:
         """The changes of each reassembly memory, keyed by host and IP version."""
         self.boot_errors: list[BootError] = []
         self.userspace_routers: list[str] = []
-        self.host_checks: dict[tuple[int, str, str, str], HostChecked] = {}
-        """The diagnoses of host state, keyed by stream, sender, incoming and outgoing interface."""
+        self.host_checks: dict[tuple[int | str, str, str, str], HostChecked] = {}
+        """The diagnoses of host state, keyed like ``Passage.key``."""
         self.strays = 0
         """The number of datagrams that match no stream of the plan."""
         streams = (*plan.streams, *all_reply_streams(plan))
@@ -179,7 +179,8 @@ class History:
                 case UserspaceRouting():
                     self.userspace_routers.append(record.host)
                 case HostChecked():
-                    self.host_checks[record.stream, record.sender, record.incoming, record.outgoing] = record
+                    flow = record.channel or record.stream
+                    self.host_checks[flow, record.sender, record.incoming, record.outgoing] = record
                 case BootError():
                     self.boot_errors.append(record)
                 case Phase() | Remark() | BootRecord():

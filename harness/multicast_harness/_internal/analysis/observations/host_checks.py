@@ -48,6 +48,8 @@ class HostChecked:
     host: str
     stream: int
     sender: str
+    channel: str = ""
+    """The destination of a program's flow, for which ``stream`` is 0."""
     incoming: str = ""
     outgoing: str = ""
     checked: tuple[str, ...] = ()

@@ -72,6 +72,12 @@ class ProgramLog:
         starts = (run.started for run in self.executions)
         return tuple(dict.fromkeys(one.program for one in starts if one.host == host and one.at_s <= until_s))
 
+    def mentioning(self, words: frozenset[str]) -> Iterator[ProgramStarted]:
+        """Yield the programs whose command line has one of some words, also in a path or a shell script."""
+        for run in self.executions:
+            if not words.isdisjoint(re.findall(r"[\w.-]+", run.started.command)):
+                yield run.started
+
     def latest(self, program: str, host: str) -> Execution:
         """Return the most recent execution of a program on a node. Raises KeyError if there is none."""
         return self._latest[program, host]

@@ -64,7 +64,7 @@ def _with_losses(
     finding: Finding, history: History, expectation: ExpectProgram, hosts: tuple[str, ...]
 ) -> Finding:
     """Add the multicast that the hosts were losing when they failed an expectation."""
-    from ..explanation.programs.losses import find_losses  # noqa: PLC0415  only needed for failures
+    from ..explanation.programs.losses import describe_other_links, find_losses  # noqa: PLC0415  for failures
     from ..explanation.programs.text import describe_hosts, describe_loss  # noqa: PLC0415
 
     runs = _executions(history, expectation.program, hosts[0])
@@ -77,6 +77,7 @@ def _with_losses(
     lines = [*finding.activity, *describe_hosts(history.multicast.values())]
     for loss in losses:
         lines += describe_loss(loss)
+    lines += describe_other_links(history, min(times_s))
     # A crash usually has another cause than a loss at the same time.
     is_cause = losses and losses[0].stopped_at and expectation.check is not ProgramCheck.KEEPS_RUNNING
     return replace(finding, activity=tuple(lines), cause=losses[0].summary if is_cause else "")

@@ -39,11 +39,15 @@ def inspected_streams(plan: Plan) -> list[PlanStream]:
 
 
 def inspected_hosts(plan: Plan) -> list[str]:
-    """Return the hosts that have commands or programs, and that may send, route or receive a stream."""
+    """Return the hosts that have commands or programs, and that may send, route or receive a stream.
+
+    Without streams, the result has only the routers, which may forward the flows of programs.
+    """
     configured = dict.fromkeys((*plan.linux_hosts, *(program.host for program in plan.programs)))
     streams = inspected_streams(plan)
     if not configured or not streams:
-        return []
+        routers = {host.owner for host in plan.routers if host.forwards}
+        return [host for host in configured if plan.programs and host in routers]
     involved = {host.node for host in plan.hosts}
     for stream in streams:
         for name in (*stream.senders, *stream.receivers, *stream.watchers):

@@ -6,9 +6,11 @@ The results become records, so that the evaluation stays pure and a stored run h
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import chain
 from pathlib import Path
 
 from multicast_harness._internal.analysis.explanation.lab_hosts.passages import Passage
+from multicast_harness._internal.analysis.explanation.programs.losses import unexplained_flow_passages
 from multicast_harness._internal.analysis.explanation.trace import unexplained_passages
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.host_checks import HostChecked
@@ -25,10 +27,10 @@ def diagnose_hosts(history: History, folder: Path, inspector: HostInspector) -> 
             by_host[host] = {}
     if not by_host:
         return
-    for stream in inspected_streams(plan):
-        for passage in unexplained_passages(history, stream):
-            if passage.host in by_host:
-                by_host[passage.host][passage.key] = passage
+    of_streams = (unexplained_passages(history, stream) for stream in inspected_streams(plan))
+    for passage in chain(*of_streams, unexplained_flow_passages(history)):
+        if passage.host in by_host:
+            by_host[passage.host][passage.key] = passage
     for host, passages in by_host.items():
         if passages:
             yield from inspector.diagnose(state_file(folder, host), list(passages.values()), plan.duration_s)

@@ -7,7 +7,7 @@ only if the loss has lasted since then and nothing is known to have changed the 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from multicast_harness._internal.analysis.observations.host_checks import HostChecked
@@ -24,12 +24,39 @@ from ..firewalls import (
 from ..hosts import trace_no_reports
 from ..model import Hop, HopKind
 from ..reasons import root_causes, sentences
+from ..receiver_groups import explain_not_reported, explain_not_wanted, is_watched_at_interface
 from ..subject import TracedDatagram
+from ..tools.messages import between_cluster_interfaces
+from .bridges import with_dropping_bridge
 from .passages import Passage, passages
 
 HOST_KINDS = frozenset({HopKind.SENDER, HopKind.ROUTER, HopKind.RECEIVER})
 _LEARNED = frozenset({"route", "membership"})
 """The faults in state that also depends on other devices and on the traffic."""
+
+
+def with_unplanned_state(
+    case: TracedDatagram,
+    number: int,
+    hops: tuple[Hop, ...],
+    trace_network: Callable[[TracedDatagram], Iterator[Hop]],
+) -> tuple[Hop, ...]:
+    """Revise the hops of the lost datagram ``number`` for the hosts' own daemons, rules and bridges.
+
+    A receiver that has not joined cannot be the one that kept the datagram from its interface.
+    """
+    if unjoined := explain_not_wanted(case):
+        has_other_drop = hops[-1].why != unjoined or any(hop.passes is False for hop in hops[:-1])
+        if has_other_drop or not is_watched_at_interface(case):
+            return hops
+        why = f"{unjoined}, and the datagram does not reach its interface"
+        hops = (*hops[:-1], replace(hops[-1], passes=True, why=why, cause=""))
+    between = between_cluster_interfaces(case)
+    hops = with_dropping_bridge(between, with_host_findings(between, number, hops), trace_network)
+    if unjoined and all(hop.passes for hop in hops) and any(hop.unknown for hop in hops[1:-1]):
+        doubt = f"{case.receiver} {unjoined}, and a daemon or a bridge may require a join"
+        hops = (*hops[:-1], replace(hops[-1], unknown=doubt))
+    return hops
 
 
 def with_host_findings(case: TracedDatagram, number: int, hops: tuple[Hop, ...]) -> tuple[Hop, ...]:
@@ -38,7 +65,7 @@ def with_host_findings(case: TracedDatagram, number: int, hops: tuple[Hop, ...])
     If no other hop is known to drop the datagram, each such host either drops it or is marked as unknown.
     """
     path = passages(case)
-    places = [index for index, hop in enumerate(hops) if hop.kind in HOST_KINDS]
+    places = [index for index, hop in enumerate(hops) if hop.kind in HOST_KINDS][: len(path)]
     checks = [_applicable_check(case, number, passage) for passage in path]
     revised = list(hops)
     changer = ""  # the first host that may change the TTL
@@ -79,7 +106,9 @@ def _applicable_check(case: TracedDatagram, number: int, passage: Passage) -> Ho
     ):
         return None
     changed = set(_changed_hosts(case))
-    if check.fault in _LEARNED and (changed or case.stream.stop_s < history.plan.duration_s):
+    # A program's flow is diagnosed only if it lasts until the end.
+    has_ended = not case.is_observed and case.stream.stop_s < history.plan.duration_s
+    if check.fault in _LEARNED and (changed or has_ended):
         return None
     return None if passage.host in changed else check
 
@@ -142,7 +171,8 @@ def _dropping_hop(case: TracedDatagram, hop: Hop, check: HostChecked) -> Hop:
     recorded = f"this is the kernel state of {check.host} at the end of the run ({format_time(check.at_s)})"
     # A routing daemon forwards a group only to the networks from which it receives reports.
     silence = trace_no_reports(case) if check.fault == "route" else ""
-    because = (recorded, str(silence), check.remedy and f"fix: {check.remedy}")
+    unjoined = explain_not_reported(case) if check.fault == "route" else ""
+    because = (recorded, str(silence), unjoined, check.remedy and f"fix: {check.remedy}")
     return replace(
         hop,
         passes=False,

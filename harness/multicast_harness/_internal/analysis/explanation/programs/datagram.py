@@ -18,10 +18,11 @@ from multicast_harness._internal.net.protocols.effects import FilterMode
 from multicast_harness._internal.net.wire.datagrams import UDP_HEADER
 from multicast_harness._internal.net.wire.membership import is_automatic
 from multicast_harness._internal.plan.types.model import Cast, End, PlanHost, PlanStream
+from multicast_harness._internal.plan.types.routing import stays_on_link
 from ..model import Explanation, Hop, HopKind
 from ..network_state import NetworkState
 from ..reasons import sentences
-from ..routed_path import MEMBERSHIP_RULE, PROXY_RULE
+from ..routed_path import LINK_SCOPE_RULES, MEMBERSHIP_RULE, PROXY_RULE
 from ..trace import explain
 from .sockets import JOIN_DELAY_S, explain_membership, explain_sockets, memberships_at
 
@@ -64,6 +65,21 @@ class ObservedDatagram:
         """Return whether the datagram reached the receiver, on a member interface if there is one."""
         interfaces = self._interfaces_reached(self._log.host, within_s)
         return any(name in self._joined or not self._joined for name in interfaces)
+
+    def is_beyond_scope(self) -> bool:
+        """Return whether the group is link-local, and the receiver expects it on another link.
+
+        Two hosts of one subnet are meant to share a link, unless a router connects their networks.
+        """
+        if self.origin is None or not stays_on_link(ip_address(self.sent.group)):
+            return False
+        if self._is_on_link(self.target) or self.has_arrived():
+            return False
+        subnets = {self._network.plan.address_of(host).network for host in (self.origin, self.target)}
+        if len(subnets) > 1 or self.origin.forwards or self.target.forwards:
+            return True
+        traced = self.trace(has_arrived=False)
+        return traced is not None and any(hop.rule in LINK_SCOPE_RULES.values() for hop in traced.hops)
 
     def explain(self) -> Explanation:
         """Explain why the datagram did or did not reach a socket of the receiver."""
@@ -132,7 +148,11 @@ class ObservedDatagram:
             self.target.name: self._observed_target(),
         }
         plan = replace(plan, hosts=tuple(observed.get(host.name, host) for host in plan.hosts))
-        return self._history.with_datagram(plan, stream, self._joins(stream), has_arrived=has_arrived), stream
+        history = self._history.with_datagram(plan, stream, self._joins(stream), has_arrived=has_arrived)
+        arrivals = self._log.arrived.get(sent.channel, ())
+        if any(seen.source == sent.source and seen.at_s >= sent.at_s for seen in arrivals):
+            history.host_checks = {}  # they describe a loss that began later
+        return history, stream
 
     def _observed_target(self) -> PlanHost:
         """Return the receiving interface, corrected where the observations contradict the plan."""

@@ -20,11 +20,14 @@ from multicast_harness._internal.analysis.observations.multicast import (
     MulticastLog,
     SocketsSeen,
 )
+from multicast_harness._internal.analysis.observations.phrases import names
 from multicast_harness._internal.net.wire.membership import is_automatic
 from multicast_harness._internal.plan.types.model import PlanHost
+from ..lab_hosts.passages import Passage
 from ..model import Explanation, HopKind
 from ..network_state import NetworkState
 from ..reasons import sentences
+from ..trace import unexplained_passages
 from .datagram import MAX_TRANSIT_S, ObservedDatagram
 from .silence import explain_silence
 from .sockets import JOIN_DELAY_S, find_join_obstacle
@@ -48,13 +51,13 @@ def find_losses(history: History, at_s: float, hosts: Collection[str] = ()) -> l
     """
     network = NetworkState(history)
     candidates = []
-    for records, receiver, until_s in _expected_flows(history, at_s):
-        is_selected = not hosts or receiver.host in hosts or records[0].host in hosts
-        if is_selected and (datagram := _last_datagram(network, records, receiver.host, until_s)):
+    for datagram, records, receiver, until_s in _awaited_datagrams(network, at_s):
+        if not hosts or receiver.host in hosts or records[0].host in hosts:
             candidates.append((datagram, records, receiver, until_s))
     candidates.sort(key=lambda candidate: candidate[0].has_arrived())
+    in_scope = (candidate for candidate in candidates if not candidate[0].is_beyond_scope())
     losses = []
-    for datagram, records, receiver, until_s in candidates[:_MAX_TRACES]:
+    for datagram, records, receiver, until_s in islice(in_scope, _MAX_TRACES):
         if loss := _find_loss(network, datagram, records, receiver, until_s):
             losses.append(loss)
     silent = (loss for loss in explain_silence(network, at_s) if not hosts or loss.receiver in hosts)
@@ -66,11 +69,51 @@ def find_losses(history: History, at_s: float, hosts: Collection[str] = ()) -> l
     return list(distinct.values())[:_MAX_LOSSES]
 
 
+def describe_other_links(history: History, at_s: float) -> Iterator[str]:
+    """Name a few hosts that wait for a link-local UDP channel whose senders are all on other links.
+
+    Such a datagram is not lost, but a user may expect a protocol such as mDNS to cross a router.
+    """
+    senders: dict[tuple[str, Channel], list[ObservedDatagram]] = {}
+    for datagram, _, receiver, _ in _awaited_datagrams(NetworkState(history), at_s):
+        channel = datagram.sent.channel
+        if channel.port and channel.group in receiver.sample_at(datagram.sent.at_s).groups:
+            senders.setdefault((receiver.host, channel), []).append(datagram)
+    isolated = (key for key, sent in senders.items() if all(each.is_beyond_scope() for each in sent))
+    for host, channel in islice(isolated, _MAX_LOSSES):
+        others = names(tuple(datagram.sent.host for datagram in senders[host, channel]))
+        yield f"{host} waits for the link-local {channel}, which is sent only on other links (by {others})"
+
+
+def unexplained_flow_passages(history: History) -> Iterator[Passage]:
+    """Yield the passages of the flows that are being lost at the end, unless the network loses them."""
+    end_s = history.plan.duration_s
+    awaited = _awaited_datagrams(NetworkState(history), end_s)
+    lost = (datagram for datagram, *_ in awaited if not datagram.has_arrived(MAX_TRANSIT_S))
+    for datagram in islice(lost, _MAX_TRACES):
+        if _is_running(datagram.sent, end_s) and (derived := datagram.as_stream(has_arrived=False)):
+            # The lab has observed the two ends, which the explanation of a flow takes from those records.
+            yield from (each for each in unexplained_passages(*derived) if each.incoming and each.outgoing)
+
+
+def _is_running(sent: FlowSeen, at_s: float) -> bool:
+    return at_s < sent.at_s + max(2 * sent.period_s, MAX_TRANSIT_S)
+
+
+def _awaited_datagrams(
+    network: NetworkState, at_s: float
+) -> Iterator[tuple[ObservedDatagram, list[FlowSeen], MulticastLog, float]]:
+    """Yield the last datagram of each item of ``_expected_flows``, followed by that item."""
+    for records, receiver, until_s in _expected_flows(network.history, at_s):
+        if datagram := _last_datagram(network, records, receiver.host, until_s):
+            yield datagram, records, receiver, until_s
+
+
 def _expected_flows(history: History, at_s: float) -> Iterator[tuple[list[FlowSeen], MulticastLog, float]]:
     """Yield the records of each sender and channel, with each receiver and the time until which it waited."""
     for sender in history.multicast.values():
         for channel in sender.sent:
-            records = _own_records(sender, channel)
+            records = _own_records(history, sender, channel)
             if not records:
                 continue
             for receiver in history.multicast.values():
@@ -92,10 +135,16 @@ def _is_stream(history: History, channel: Channel, sender: str, receiver: str) -
     )
 
 
-def _own_records(log: MulticastLog, channel: Channel) -> list[FlowSeen]:
+def _own_records(history: History, log: MulticastLog, channel: Channel) -> list[FlowSeen]:
     """Return the records of the datagrams that a host has sent, without those that it has forwarded."""
+
+    def order(seen: FlowSeen) -> tuple[float, bool]:
+        # In virtual time, a datagram can arrive and leave at once. The owner of its source then decides.
+        owner = history.plan.host_with(ip_address(seen.source))
+        return seen.first_s, seen.outgoing == (owner is not None and owner.owner != log.host)
+
     is_own: dict[str, bool] = {}
-    for seen in sorted((*log.sent[channel], *log.arrived.get(channel, ())), key=lambda seen: seen.first_s):
+    for seen in sorted((*log.sent[channel], *log.arrived.get(channel, ())), key=order):
         is_own.setdefault(seen.source, seen.outgoing or seen.interface == "lo")
     return [seen for seen in log.sent[channel] if is_own[seen.source]]
 
@@ -192,8 +241,7 @@ def _is_harmless(history: History, found: Explanation, sent: FlowSeen, receiver:
         return False
     # A late join matters only if the flow has ended, and the receiver neither sends queries nor gets data.
     is_served = any(seen.at_s > joined_s for seen in receiver.arrived.get(channel, ()))
-    is_due = history.plan.duration_s < sent.at_s + max(2 * sent.period_s, MAX_TRANSIT_S)
-    return is_served or is_due or channel in receiver.sent
+    return is_served or _is_running(sent, history.plan.duration_s) or channel in receiver.sent
 
 
 def _has_relay(history: History, sent: FlowSeen, receiver: MulticastLog) -> bool:
@@ -204,7 +252,8 @@ def _has_relay(history: History, sent: FlowSeen, receiver: MulticastLog) -> bool
             seen.interface for seen in log.arrived.get(sent.channel, ()) if seen.source == sent.source
         }
         if incoming and sent.channel in log.sent:
-            onward = (seen for seen in _own_records(log, sent.channel) if seen.interface not in incoming)
+            own = _own_records(history, log, sent.channel)
+            onward = (seen for seen in own if seen.interface not in incoming)
             if any(seen.source in heard for seen in onward):
                 return True
     return False

@@ -29,7 +29,7 @@ def explain_silence(network: NetworkState, at_s: float) -> Iterator[Explanation]
     for sender, receiver in permutations(network.history.multicast.values(), 2):
         for last in _silent_flows(network, sender, receiver, at_s):
             datagram = ObservedDatagram(network, replace(last, at_s=at_s), receiver.host)
-            if not (obstacle := _find_obstacle(network, datagram, sender)):
+            if not (obstacle := _find_obstacle(network, datagram, sender)) or datagram.is_beyond_scope():
                 continue
             since = f" since {format_time(last.at_s)}" if last.count else ""
             why = f"has sent nothing to {last.channel}{since}"
