@@ -9,7 +9,6 @@ from __future__ import annotations
 import os
 import platform
 import shutil
-import socket
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -22,6 +21,7 @@ from ..net.sockets.platform import is_linux, system_name
 from .child_process import call_in_child
 from .kernels import cache
 from .kernels.support import is_supported_host
+from .runner import kernel_features
 
 if TYPE_CHECKING:
     from .netns.links.fabric import Fabric
@@ -32,9 +32,9 @@ CURRENT_KERNEL = "a current kernel build"
 MMDEBSTRAP = "mmdebstrap"
 DEBIAN_KEYRING = "debian-archive-keyring"
 SUBORDINATE_IDS = "subordinate IDs"
-VLANS = "802.1Q VLANs"
-VLAN_FILTERING = "bridge VLAN filtering"
-BONDING = "bonding"
+VLANS = kernel_features.VLANS.name
+VLAN_FILTERING = kernel_features.VLAN_FILTERING.name
+BONDING = kernel_features.BONDING.name
 FDS_PER_NODE = 6
 """The number of file descriptors that a lab needs per node.
 
@@ -205,34 +205,7 @@ _NO_LABS = "labs cannot run; mcast check, mcast plan and mcast judge still work"
 _SWITCH = "probe"
 _PORT = "p1"
 _HOST = "n1"
-_HOST_FEATURES = (
-    (VLANS, "CONFIG_VLAN_8021Q (modprobe 8021q)", "ip link add link v0 name v0.2 type vlan id 2"),
-    (VLAN_FILTERING, "CONFIG_BRIDGE_VLAN_FILTERING", "ip link add name br0 type bridge vlan_filtering 1"),
-    (BONDING, "CONFIG_BONDING (modprobe bonding)", "ip link add name b0 type bond"),
-    ("netem", "CONFIG_NET_SCH_NETEM (modprobe sch_netem)", "tc qdisc add dev v0 root netem delay 1ms"),
-    (
-        "nftables firewalls",
-        "CONFIG_NF_TABLES_INET",
-        "nft table inet t { chain c { type filter hook input priority 0 ; } ; }",
-    ),
-    (
-        "NAT",
-        "CONFIG_NF_TABLES_IPV4, CONFIG_NFT_NAT and CONFIG_NFT_MASQ (modprobe nft_masq)",
-        "nft table ip t { chain c { type nat hook postrouting priority 100 ; masquerade ; } ; }",
-    ),
-    ("IP sets", "CONFIG_IP_SET_HASH_IP (modprobe ip_set_hash_ip)", "ipset create s hash:ip"),
-    (
-        "IPsec policies",
-        "CONFIG_XFRM_USER (modprobe xfrm_user)",
-        "ip xfrm policy add dst 10.9.0.0/24 dir out action block",
-    ),
-)
-"""Kernel features for the ``linux`` key, each with its kernel options and a command that needs it.
-
-The kernel normally loads modules on demand, so a failure more often means that an option is not set.
-"""
-_MULTICAST_ROUTING = "multicast routing"
-HOST_FEATURE_CHECKS = (*(name for name, _, _ in _HOST_FEATURES), _MULTICAST_ROUTING)
+HOST_FEATURE_CHECKS = tuple(feature.name for feature in kernel_features.FEATURES)
 """The names of the checks for features that only the commands and programs of a host use."""
 _BRIDGE_QUERIER = "querier state of Linux bridges"
 _BRIDGE_FAMILY = "nftables in the bridge family"
@@ -240,8 +213,6 @@ _EGRESS_HOOK = "nftables egress hook (frame loss on links)"
 _FORWARDING = "nftables fwd (frame loss that the sender cannot see)"
 DATA_PLANE_CHECKS = (_BRIDGE_QUERIER, _BRIDGE_FAMILY, _EGRESS_HOOK, _FORWARDING)
 """The names of the checks for optional features that switches and links use."""
-_MRT_INIT = 200
-_USE_VIRTUAL = "or use --backend virtual"
 
 
 def run_kernel_checks() -> tuple[Finding, ...]:
@@ -432,34 +403,11 @@ def _probe_data_plane(fabric: Fabric) -> Iterator[Finding]:
 
 
 def _probe_host_features() -> Iterator[Finding]:
-    """Try the features that the commands and programs of a host can use, in a separate network namespace."""
-    from ..site.linux_commands import parse_command  # noqa: PLC0415
-    from .netns.hosts.commands import find_tool, run_commands  # noqa: PLC0415
-    from .netns.linux.namespaces import create_namespace, inside  # noqa: PLC0415
-
-    def route_multicast() -> None:
-        with socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IGMP) as sock:
-            sock.setsockopt(socket.IPPROTO_IP, _MRT_INIT, 1)
-
-    with inside(create_namespace()):  # the namespace vanishes with this process
-        run_commands([parse_command("ip link add name v0 type veth peer name v1")])
-        for name, options, text in _HOST_FEATURES:
-            command = parse_command(text)
-            error = run_commands([command])[0].error
-            tool = command.argv[0]
-            yield Finding(
-                name=name,
-                ok=not error,
-                detail=error.splitlines()[0] if error else "works",
-                cure=f"use a kernel with {options}, {_USE_VIRTUAL}" if find_tool(tool) else f"install {tool}",
-                cost='"linux" commands and replicas cannot use this feature in this host\'s kernel',
-            )
-        yield _try(
-            _MULTICAST_ROUTING,
-            route_multicast,
-            cure=f"use a kernel with CONFIG_IP_MROUTE, {_USE_VIRTUAL}",
-            cost='routing daemons such as pimd cannot run, and "routes" support only plain firewall rules',
-        )
+    for feature, error, remedy in kernel_features.try_features(kernel_features.FEATURES):
+        cost = '"linux" commands and replicas cannot use this feature in this host\'s kernel'
+        if feature is kernel_features.MULTICAST_ROUTING:
+            cost = 'routing daemons such as pimd cannot run, and "routes" support only plain firewall rules'
+        yield Finding(name=feature.name, ok=not error, detail=error or "works", cure=remedy, cost=cost)
 
 
 def _try(name: str, do: Callable[[], object], *, cure: str, cost: str, needed: bool = False) -> Finding:

@@ -209,12 +209,17 @@ class RunMonitor:
         interrupted = self._status == "interrupted"
         verdicts: tuple[Verdict, ...] = ()
         fault, fault_cause, is_pass_doubtful = "", "", False
+        missing: Iterable[str] = ()
         if not interrupted and (error is None or runs_real_programs(plan)):
             history = History(self._kept(), plan)
             verdicts = judge_history(history, plan.expectations) if error is None else ()
             fault = _describe_fault(history)
             fault_cause = find_fault_cause(history, verdicts) if self._explains_fault else ""
             is_pass_doubtful = bool(self._impaired) and may_pass_through_stall(history)
+            if plan.programs and overall(verdicts) is not Status.PASSED:
+                from .kernel_features import describe_missing_features  # noqa: PLC0415  only for failures
+
+                missing = describe_missing_features(history)
         return Outcome(
             plan=plan,
             backend=self._backend.name,
@@ -233,7 +238,7 @@ class RunMonitor:
             fault=fault,
             fault_cause=fault_cause,
             is_pass_doubtful=is_pass_doubtful,
-            remarks=tuple(self._remarks),
+            remarks=(*self._remarks, *missing),
         )
 
     def _progress(self, at_s: float) -> None:
