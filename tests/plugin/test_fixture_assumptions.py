@@ -5,7 +5,7 @@ import sys
 import pytest
 from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.errors import HostError
-from multicast_harness._internal.testing.fixture.lab import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 GROUP = "239.192.3.20"
 NETWORK = """\

@@ -11,7 +11,7 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.reporting.results import load_test_result
-from multicast_harness._internal.testing.fixture.lab import open_lab
+from multicast_harness._internal.testing.fixture import open_lab
 
 pytest_plugins = ["pytester"]
 pytestmark = pytest.mark.lab

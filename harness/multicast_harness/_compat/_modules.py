@@ -467,6 +467,8 @@ MOVED_SINCE_0_3_0: dict[str, str] = {
     "engine.netns.hosts.firewall": "engine.netns.hosts.host_state",
     "engine.netns.persistent.sandboxes": "engine.netns.sandbox.sandboxes",
     "engine.netns.workloads.corosync_node": "engine.node_programs.corosync_node",
+    "engine.virtual.multiplexer": "engine.control.multiplexer",
+    "engine.virtual.sessions": "engine.control.sessions",
     "ingest.configs.base.model": "site.devices",
     "ingest.configs.base.vlan_ranges": "site.vlan_ranges",
     "ingest.configs.linux.names": "ingest.configs.linux.ifupdown_options",

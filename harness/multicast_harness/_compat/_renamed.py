@@ -553,7 +553,7 @@ RENAMED_SINCE_0_2_0: dict[str, dict[str, str]] = {
     "engine.virtual.guest_kernel": {"GuestKernel.last_words": "console_tail", "Machine": "GuestKernel"},
     "engine.virtual.job": {"mistake": "internal_error"},
     "engine.virtual.memory": {"place": "choose_folder", "places": "candidate_folders"},
-    "engine.virtual.multiplexer": {"Junction": "Multiplexer"},
+    "engine.control.multiplexer": {"Junction": "Multiplexer"},
     "engine.virtual.persistent_labs": {"bearable": "limit_speed"},
     "errors": {"RuleRefusedError": "RuleRejectedError", "unwritten": "write_error"},
     "ingest.configs.base.line_coverage": {

@@ -31,7 +31,7 @@ from .topology.native_trees import plan_native_trees
 from .topology.network import PlannedNetwork, plan_network, uses_port_model
 from .topology.shared_rates import with_shared_rates
 from .topology.vxlans import check_steps, memberships, plan_vxlans, with_vxlan_titles, with_vxlans
-from .types.model import Action, Plan
+from .types.model import Action, Cast, Plan
 from .types.outages import find_cluster_stops
 from .workloads.connections import plan_connections
 from .workloads.images import plan_images
@@ -129,7 +129,7 @@ def build(
 
     If ``ipv6`` is true, IPv6 is planned even if the variant does not use it. If the variant was derived from
     ``origin`` by changing its timeline, the plan has the same VLANs as the plan of ``origin``. If
-    ``receivers`` is false, a host receives a stream only after a ``join`` step. Raises ScenarioError listing
+    ``receivers`` is false, a host receives multicast only after a ``join`` step. Raises ScenarioError listing
     all errors.
     """
     written, variant = variant, with_vxlans(with_direct_cables(variant))
@@ -169,7 +169,9 @@ def _plan_traffic(
     times = TimeResolver(scenario.timeline, errors)
     streams = plan_streams(scenario.traffic, names, times, errors)
     if not receivers:
-        streams = tuple(replace(stream, receivers=()) for stream in streams)
+        streams = tuple(
+            replace(stream, receivers=()) if stream.cast is Cast.MULTICAST else stream for stream in streams
+        )
     vxlans = plan_vxlans(scenario.network, names, network.switches, len(streams) + 1, errors)
     streams += memberships(vxlans)
     tools = plan_tools(scenario, names, times, errors, len(streams) + 1, network.hosts)

@@ -51,7 +51,7 @@ class LiveScenario:
 
     If ``at_rest`` is true, the timeline and the programs in the scenario file are ignored, and no traffic
     starts or stops automatically. Only ``linux`` steps at time 0 still apply. If ``has_receivers`` is false,
-    the receivers of the file's streams neither join a group nor bind a port, so they cannot help a program.
+    the receivers of the file's multicast neither join a group nor bind a port, so they cannot help a program.
     """
 
     variant: LoadedVariant
@@ -69,18 +69,27 @@ class LiveScenario:
         steps = tuple(_read(text, plan, at_s) for text in texts)
         return replace(self, steps=(*self.steps, *steps))
 
-    def plan(self) -> Plan:
-        """Build the plan, including the added steps.
+    def plan(self, expectation: Node | None = None) -> Plan:
+        """Build the plan, including the added steps and an optional entry for ``expect``.
 
-        Raises StepError for errors in the added steps, and ScenarioError for errors in the file.
+        Raises StepError for errors in these additions, and ScenarioError for errors in the file.
         """
+        added = () if expectation is None else (expectation,)
+
+        def revise(tree: Mapping) -> Mapping:
+            changed: Node = self._apply_steps(tree)
+            if added:
+                changed = put(changed, ("expect",), Sequence(items=added, where=added[0].where))
+            assert isinstance(changed, Mapping)
+            return changed
+
         try:
-            variant = revise_variant(self.variant, early=lambda tree: tree, late=self._apply_steps)
+            variant = revise_variant(self.variant, early=lambda tree: tree, late=revise)
             _reject_configure_steps(variant)
             ipv6 = has_ipv6(self.variant.scenario)
             plan = build(variant, ipv6=ipv6, origin=self.variant, receivers=self.has_receivers)
         except ScenarioError as error:
-            own = {step.where.file for step in self.steps}
+            own = {step.where.file for step in (*self.steps, *added)}
             step_problems = [problem for problem in error.problems if problem.file in own]
             if not step_problems:
                 raise

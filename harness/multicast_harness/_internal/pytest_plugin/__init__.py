@@ -10,6 +10,8 @@ else is imported when a scenario file or a test with the fixture is collected. O
 from __future__ import annotations
 
 from collections.abc import Generator, Iterator
+from contextlib import AbstractContextManager
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,15 +19,18 @@ import pytest
 
 from ..scenario.file_names import SUFFIX as SUFFIX
 from ..scenario.file_names import SUFFIXES, YAML_SUFFIXES
+from ..testing.lab_hooks import LAB_HOOKS, Opener
 from .shard_key import PART_KEY as PART_KEY
 from .shared import (
     ASSUMPTIONS,
     BACKEND_SETTING,
+    CASE_FIXTURE,
     CHANGE,
     CHOSEN_LAB,
     DURATION,
     FAULT_CAUSE,
     FIXTURE,
+    IS_CALLED_KEY,
     RUNNER_KEY,
     SEARCH_FIXTURE,
     SKIP_REASON,
@@ -48,16 +53,6 @@ MARKERS = (
     "fix: a scenario variant that fixes a fault",
     "control: a scenario variant that serves as a baseline for comparison",
 )
-_FIXTURE_OPTIONS = (
-    "--harness-backend",
-    "--harness-seed",
-    "--harness-pcap",
-    "--harness-strict",
-    "--harness-html",
-    "--harness-folder",
-    "--harness-allow-host-control",
-)
-"""The options that apply to the lab of a fixture, but not to ``open_lab``."""
 LEFT_OUT_KEY: pytest.StashKey[dict[Path, None]] = pytest.StashKey()
 """Config stash key for files that are named like scenarios but belong to another tool."""
 _OTHER_YAML_KEY: pytest.StashKey[set[Path]] = pytest.StashKey()
@@ -203,11 +198,6 @@ def pytest_configure(config: pytest.Config) -> None:
         from .real_switch import RealSwitchPlugin  # noqa: PLC0415  needed only with this option
 
         config.pluginmanager.register(RealSwitchPlugin(config), "harness-real-switch")
-    values = {option: config.getoption(option) for option in _FIXTURE_OPTIONS}
-    if given := tuple(option for option, value in values.items() if value or type(value) is int):
-        from .own_labs import OwnLabsPlugin  # noqa: PLC0415  needed only with these options
-
-        config.pluginmanager.register(OwnLabsPlugin(given), "harness-own-labs")
     if (shard := config.getoption("--harness-shard")) is not None:
         from .shard import ShardPlugin  # noqa: PLC0415  needed only with this option
 
@@ -292,9 +282,28 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         search_fixture.parametrize(metafunc)
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Remove the scenario items that have no expectations and only define the network of a test."""
+    requests = (item.request for item in items if START_KEY in item.stash)  # type: ignore[attr-defined]
+    if not all(request.plan.expectations for request in requests):
+        from .network_files import without_networks  # noqa: PLC0415  needed only for such files
+
+        items[:] = without_networks(items)
+
+
+@pytest.fixture(name=CASE_FIXTURE)
+def _lab_case(request: pytest.FixtureRequest) -> object:
+    """Carry the backend and the seed of a test, which leaves the parameter of ``mcast_lab`` to the user."""
+    return getattr(request, "param", None)
+
+
 @pytest.fixture
-def mcast_lab(request: pytest.FixtureRequest) -> Iterator[Lab]:
-    """Provide a lab in which the test can run programs. The ``mcast_lab`` marker selects the scenario."""
+def mcast_lab(request: pytest.FixtureRequest, _mcast_lab_case: object) -> Iterator[Lab]:
+    """Provide a lab in which the test can run programs.
+
+    The ``mcast_lab`` marker or an indirect parameter selects the scenario.
+    """
     from .lab_fixture import provide  # noqa: PLC0415  needed only for such tests
 
     yield from provide(request)
@@ -337,6 +346,35 @@ def pytest_runtest_protocol(item: pytest.Item, nextitem: pytest.Item | None) -> 
         start = near.stash.get(START_KEY, None) if near is not None else None
         if start is not None:
             start()
+
+
+@pytest.hookimpl(wrapper=True, specname="pytest_runtest_protocol")
+def pytest_follow_open_lab(item: pytest.Item) -> Generator[None, object, object]:
+    """Take part in each ``open_lab`` call during the set-up, the call and the teardown of a test."""
+    LAB_HOOKS.append(partial(_open_own_lab, item))
+    try:
+        return (yield)
+    finally:
+        LAB_HOOKS.pop()
+
+
+def _open_own_lab(item: pytest.Item, opener: Opener, given: dict[str, Any]) -> AbstractContextManager[Lab]:
+    from .open_labs import open_labs_of  # noqa: PLC0415  needed only for such tests
+
+    return open_labs_of(item.config).open_own(item, opener, given)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+    """Check the labs that a passing test has used. Their plugin may be registered only during the test."""
+    __tracebackhide__ = True
+    item.stash[IS_CALLED_KEY] = True
+    try:
+        yield
+    finally:
+        del item.stash[IS_CALLED_KEY]
+    if (labs := item.config.pluginmanager.getplugin(FIXTURE)) is not None:
+        labs.check(item)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -41,6 +41,8 @@ class _Attempt:
     backend: str = ""
     replay: str = ""
     note: str = ""
+    is_shared: bool = False
+    """Whether the folder belongs to a lab that outlives the test, and so must not store the test's result."""
     reports: list[pytest.TestReport] = field(default_factory=list)
     reruns: tuple[str, ...] = ()
 
@@ -81,7 +83,8 @@ class ResultRecorder:
     def pytest_runtest_setup(self, item: pytest.Item) -> Generator[None, None, None]:
         """Begin an attempt, and empty the test's run folder, so that no result of an earlier run remains."""
         __tracebackhide__ = True
-        if controls_lab(item) and not item.config.getoption("setuponly", default=False):
+        is_followed = controls_lab(item) or item.nodeid in self._attempts
+        if is_followed and not item.config.getoption("setuponly", default=False):
             earlier = self.attempt(item)
             reruns = (*earlier.reruns, *map(_message, earlier.failures[:1]))
             attempt = self._attempts[item.nodeid] = _Attempt(reruns=reruns)
@@ -114,7 +117,7 @@ class ResultRecorder:
         notes = tuple(filter(None, (attempt.note, *reruns)))
         result = replace(result, name=id_of(item), again=attempt.replay, notes=notes)
         result = replace(result, backend=attempt.backend or result.backend).with_state(*attempt.outcome())
-        if attempt.folder is not None:
+        if attempt.folder is not None and not attempt.is_shared:
             save_test_result(result, attempt.folder)
         return result
 
@@ -133,13 +136,24 @@ def controls_lab(item: pytest.Item) -> bool:
 
 
 def attach(
-    item: pytest.Item, folder: Path | None, *, backend: str = "", replay: str = "", note: str = ""
+    item: pytest.Item,
+    folder: Path | None,
+    *,
+    backend: str = "",
+    replay: str = "",
+    note: str = "",
+    is_shared: bool = False,
 ) -> None:
     """Show the lab in ``folder``, a replay command and a note with the result of a test."""
     attempt = recorder_of(item.config).attempt(item)
-    if folder is not None and attempt.folder is not None and folder != attempt.folder:
+    if (
+        folder is not None
+        and attempt.folder is not None
+        and folder != attempt.folder
+        and not attempt.is_shared
+    ):
         (attempt.folder / TEST_RESULT).unlink(missing_ok=True)
-    attempt.folder = folder or attempt.folder
+    attempt.folder, attempt.is_shared = folder or attempt.folder, is_shared
     attempt.backend, attempt.replay, attempt.note = backend, replay, note
 
 

@@ -10,7 +10,6 @@ from ..engine.common.real_switch import RealSwitch
 from ..engine.runner.real_switch import check_one_configuration
 from ..scenario.source.duration import parse_argument
 from .items import ScenarioItem
-from .shared import FIXTURE, SEARCH_FIXTURE
 
 _OPTION = "--harness-real-switch"
 
@@ -40,10 +39,3 @@ class RealSwitchPlugin:
             raise pytest.UsageError(f"{_OPTION}: {error}") from None
         for item in scenarios:
             item.request = replace(item.request, real_switch=self._switch)
-
-    def pytest_runtest_setup(self, item: pytest.Item) -> None:
-        """Fail a test whose lab would emulate the switch, because a pass would be misleading."""
-        if not {FIXTURE, SEARCH_FIXTURE}.isdisjoint(getattr(item, "fixturenames", ())):
-            pytest.fail(
-                f"{_OPTION} supports only scenario files; select them with -m scenario", pytrace=False
-            )

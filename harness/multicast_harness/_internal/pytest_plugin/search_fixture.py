@@ -23,6 +23,8 @@ from ..testing.fixture import LabFailure
 from ..text import count
 from ..verdict.acceptance import unaccepted
 from . import lab_fixture, lab_results
+from .lab_options import HOLD, PCAP, reject_options
+from .open_labs import ASSUMED_KEY
 from .progress import show_progress
 from .shared import REMARK, SEARCH_FIXTURE, tell
 
@@ -102,9 +104,10 @@ class FaultSearch:
         import_generator()  # unlike a host without labs, a missing dependency must not skip the test
         item, config = self._request.node, self._request.config
         scenario, options = lab_fixture.lab_arguments(self._request)
+        reject_options(config, HOLD, subject="a fault search, but only its saved schedules")
         if invariant is None:
-            del options["shared"], options["name"]  # the scenario file determines these
-            del options["pcap"]  # only the labs of a function can be captured
+            reject_options(config, PCAP, subject="a fault search without a function")
+            del options["shared"], options["name"], options["pcap"]  # the scenario file determines these
         with lab_fixture.reporting_errors(config):
             result = search_faults(
                 scenario,
@@ -160,7 +163,7 @@ class FaultSearch:
                 selection = [f"{file}::{test}[{_replace_own_id(item, result.saved.stem)}]"]
             replay = shlex.join(("pytest", *selection, f"--harness-backend={result.backend}"))
             text += f"\nreplay: {replay}"
-        item.stash[lab_fixture.ASSUMED_KEY] = unaccepted(result.assumptions, result.accepted)
+        item.stash[ASSUMED_KEY] = unaccepted(result.assumptions, result.accepted)
         lab_results.attach(item, None, backend=result.backend, replay=replay, note=result.summary)
         if result.failure is not None and result.failure.folder is not None:
             lab_results.copy_lab(item, result.failure.folder)

@@ -31,6 +31,8 @@ RETRIES = "retries"
 """The name of the pytest user property that holds the number of retries of a run, if it was retried."""
 FIXTURE = "mcast_lab"
 """The name of the fixture that provides a lab, and of the marker that describes the lab."""
+CASE_FIXTURE = "_mcast_lab_case"
+"""The name of the fixture that carries the backend and the seed of one run of a test."""
 SEARCH_FIXTURE = "mcast_search"
 """The name of the fixture that runs a fault search, and of the marker that its tests receive."""
 ASSUMPTIONS = "harness_assumptions"
@@ -46,6 +48,9 @@ TOLD_KEY: pytest.StashKey[dict[str, None]] = pytest.StashKey()
 """Config stash key for the messages in the terminal summary, including those from xdist workers."""
 START_KEY: pytest.StashKey[Callable[[], None]] = pytest.StashKey()
 """The item stash key for the callable that starts a test item's lab before pytest runs the item."""
+
+IS_CALLED_KEY: pytest.StashKey[bool] = pytest.StashKey()
+"""The item stash key that is set while the test function itself runs."""
 
 
 def selected_backends(config: pytest.Config) -> list[str]:

@@ -8,7 +8,7 @@ import termios
 from contextlib import suppress
 
 import pytest
-from multicast_harness._internal.engine.virtual.multiplexer import Multiplexer
+from multicast_harness._internal.engine.control.multiplexer import Multiplexer
 from multicast_harness._internal.errors import LabError
 
 HOLDS = 4096 - 128

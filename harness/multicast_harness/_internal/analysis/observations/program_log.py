@@ -102,7 +102,7 @@ def describe_activity(
     The lines in ``focus`` are shown with their context, even if they are not among the last lines.
     """
     # If there are too many executions, those that are running or have crashed matter most, then the latest.
-    ranked = sorted(executions, key=lambda run: run.exited is None or bool(run.exited.problem))
+    ranked = sorted(_without_repetitions(executions), key=_matters)
     shown = {id(run) for run in ranked[-_MAX_PROGRAMS:]}
     if omitted := len(executions) - len(shown):
         yield f"({count(omitted, 'earlier command')} omitted)"
@@ -114,6 +114,21 @@ def describe_activity(
     if len(steps) > _MAX_STEPS:
         yield f"  ({count(len(steps) - _MAX_STEPS, 'earlier step')} omitted)"
     yield from (_timed(step.at_s, step.text) for step in steps[-_MAX_STEPS:])
+
+
+def _matters(run: Execution) -> bool:
+    return run.exited is None or bool(run.exited.problem)
+
+
+def _without_repetitions(executions: Sequence[Execution]) -> list[Execution]:
+    """Return the executions without the finished commands that a test has run again, as when it polls."""
+    last = {(run.started.host, run.started.command): run.started.program for run in executions}
+    # A program that a scenario restarts keeps its name, whereas each command of a test has a new one.
+    return [
+        run
+        for run in executions
+        if _matters(run) or run.started.program == last[run.started.host, run.started.command]
+    ]
 
 
 def _describe_execution(execution: Execution, focus: Collection[ProgramOutput]) -> Iterator[str]:

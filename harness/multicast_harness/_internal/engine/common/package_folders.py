@@ -100,7 +100,7 @@ def _subfolders(folder: Path) -> Iterator[tuple[str, os.stat_result]]:
 def _tmpfiles_folders(root: Path) -> Iterator[PackageFolder]:
     for file in sorted(root.glob("usr/lib/tmpfiles.d/*.conf")):
         for path, fields in _TMPFILES_FOLDER.findall(os.fsdecode(_read(file))):
-            mode, user, group, *_ = (*fields.split(), "-", "-", "-")
+            mode, user, group = [*fields.split(), "-", "-", "-"][:3]
             yield PackageFolder(Path(path), _parse_mode(mode), _find_user(user)[0], _find_group(group))
 
 

@@ -20,7 +20,9 @@ from .package_folders import PackageFolder, find_package_folders
 
 if TYPE_CHECKING:
     from multicast_harness._internal.net.sockets.loop import Loop
+    from multicast_harness._internal.plan.live_steps import LiveScenario
     from multicast_harness._internal.plan.types.model import Plan
+    from .inspection import HostInspector
 
 DATE_VARIABLE = "MCAST_DATE"
 STALL_VARIABLE = "MCAST_STALL_LIMIT"
@@ -211,7 +213,56 @@ class Call:
     duration_s: float
 
 
-Request = StartProgram | SignalProgram | FollowPlan | Advance | Flush | RecordMulticast | Call | Finish
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SwitchStreams:
+    """A request to start or stop sending the named streams."""
+
+    names: tuple[str, ...]
+    on: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ListStates:
+    """A request whose result maps each of some hosts to its kernel state."""
+
+    inspector: HostInspector
+    hosts: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AcceptCommands:
+    """A request to serve the commands of a persistent lab from now on, through ``Relay`` requests."""
+
+    name: str
+    scenario: LiveScenario
+    plan: Plan
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Relay:
+    """A request to deliver the multiplexed bytes of control connections, and to run for ``duration_s``.
+
+    The result contains the bytes in the other direction. It is None if a command has ended the lab.
+    """
+
+    data: bytes
+    duration_s: float
+
+
+Request = (
+    StartProgram
+    | SignalProgram
+    | FollowPlan
+    | Advance
+    | Flush
+    | RecordMulticast
+    | Call
+    | SwitchStreams
+    | ListStates
+    | AcceptCommands
+    | Relay
+    | Finish
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -221,7 +272,7 @@ class Reply:
     at_s: float
     error: HarnessError | None = None
     value: object = None
-    """The result of a ``Call``."""
+    """The result of the request, if it has one."""
 
 
 class Controller(Protocol):
@@ -244,6 +295,17 @@ class LabConnection(Protocol):
 
     def close(self) -> None:
         """Tear the lab down, whatever its state."""
+        ...
+
+    def prepare_handover(self) -> tuple[int, ...]:
+        """Let the lab outlive this process, and return the descriptors with which a fork can control it.
+
+        The lab ends when the last copies of these descriptors are closed.
+        """
+        ...
+
+    def disown(self) -> None:
+        """Leave the lab to a fork of this process. ``close`` then has no effect in this process."""
         ...
 
 

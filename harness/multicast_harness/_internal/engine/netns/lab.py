@@ -22,7 +22,7 @@ from multicast_harness._internal.errors import HarnessError, LabError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
 from multicast_harness._internal.plan.workloads.real_programs import runs_real_programs
-from ..common.base import Emit, Options
+from ..common.base import Emit, Options, PersistentLabSettings
 from ..common.priority import raised_priority
 from ..common.timeline import Timeline
 from .external.ports import ExternalPort
@@ -32,7 +32,7 @@ from .links.wiring import MakeWiring
 from .linux.namespaces import inside
 from .network.address_moves import move_address
 from .network.devices import Devices
-from .persistent.live_traffic import Deliveries
+from .persistent.live_traffic import Deliveries, LiveTraffic
 from .recording.clock import Clock, to_microseconds
 from .recording.stalls import StallMonitor
 from .sandbox.node_power import NodePower
@@ -47,9 +47,12 @@ from .workloads.query_sniffers import QuerySniffers
 from .workloads.traffic import TrafficSockets
 
 if TYPE_CHECKING:
-    from ..common.programs import Controller
+    from ..common.programs import AcceptCommands, Controller
     from .boot.booted_nodes import BootedNodes
     from .fencing.devices import FencingDevices
+    from .persistent.command_relay import CommandRelay
+    from .persistent.daemon import LabDaemon
+    from .persistent.live_timeline import LiveTimeline
     from .sandbox.scheduled_programs import ScheduledPrograms
     from .workloads.multicast_watch.watch import MulticastWatch
     from .workloads.probes import Probes
@@ -103,7 +106,8 @@ class Lab:
         self._devices = Devices(plan, self._loop, self._clock, emit, wiring, external)
         devices = self._devices
         self._deliveries = Deliveries(plan)
-        sink = emit if options.keep is None else self._deliveries.tee(emit)
+        is_live = options.keep is not None or options.controller is not None
+        sink = self._deliveries.tee(emit) if is_live else emit
         self._traffic = TrafficSockets(
             plan, self._loop, self._clock, sink, devices.enter_host, devices.change_membership
         )
@@ -121,7 +125,14 @@ class Lab:
         self._stalls = StallMonitor(self._loop, self._clock, emit)
         needs_tools = plan.tools or devices.runs_user_programs or options.programs is not None
         self._tools = self._make_tools() if needs_tools else None
-        self._ears = QuerySniffers(plan, self._loop, self._clock, emit, devices.enter_host)
+        self._ears = QuerySniffers(
+            plan,
+            self._loop,
+            self._clock,
+            emit,
+            devices.enter_host,
+            on_all_hosts=options.controller is not None,
+        )
         self._reassembly = ReassemblyMonitor(plan, self._loop, self._clock, emit, devices.enter_host)
         self._marks = ClusterMarks(plan, devices.enter_host)
         self._bulk: list[BulkFlow] = []
@@ -273,13 +284,18 @@ class Lab:
         self._flush_again()
 
     def serve_test(self, controller: Controller) -> None:
-        """Serve a test's requests until the test has finished, without sending the plan's traffic."""
+        """Serve a test's requests until the test has finished. A stream is sent only on request."""
         from .persistent.lockstep import Lockstep  # noqa: PLC0415  see build
 
         assert self._options.programs is not None
         assert self._multicast is not None
         self._phase("run")
         self.rest()
+        self._stack.callback(self._ears.close)
+        self._ears.start()
+        streams = LiveTraffic(
+            self._plan, self._traffic, self._deliveries, self._devices.members_of, self._loop, self._clock
+        )
         lockstep = Lockstep(
             self._plan,
             self._power,
@@ -289,6 +305,8 @@ class Lab:
             self._loop,
             self._clock,
             self._multicast,
+            streams=streams,
+            accept_commands=partial(self._accept_commands, streams),
         )
         self._multicast.is_paused = lockstep.has_paused_program
         self._stack.callback(lockstep.close)
@@ -301,14 +319,7 @@ class Lab:
         """Keep the lab running and serve user commands until a user interrupts the lab."""
         self._flush()
         if (keep := self._options.keep) is not None:
-            from .persistent.daemon import LabDaemon  # noqa: PLC0415  see build
-
-            parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock
-            allowed = self._options.allow_host_control
-            held = LabDaemon(
-                keep, self._plan, *parts, self._emit, power=self._power, allow_host_control=allowed
-            )
-            self._stack.callback(held.close)
+            held = self._create_daemon(keep)
             held.on_action = self._update_sandboxes
             if self._booted is not None and self._fencing is not None:
                 self._fencing.resets.is_enabled = True
@@ -327,6 +338,32 @@ class Lab:
             self._stack.close()
 
     # --- helpers ------------------------------------------------------------------------------------------
+
+    def _create_daemon(self, keep: PersistentLabSettings) -> LabDaemon:
+        from .persistent.daemon import LabDaemon  # noqa: PLC0415  see build
+
+        parts = self._devices, self._traffic, self._deliveries, self._loop, self._clock, self._emit
+        allowed = self._options.allow_host_control
+        daemon = LabDaemon(keep, self._plan, *parts, power=self._power, allow_host_control=allowed)
+        self._stack.callback(daemon.close)
+        return daemon
+
+    def _accept_commands(
+        self, streams: LiveTraffic, request: AcceptCommands, timeline: LiveTimeline
+    ) -> CommandRelay:
+        """Let the commands of a persistent lab use a lab that a test has controlled."""
+        from ..control import addresses  # noqa: PLC0415  only after a failure
+        from .persistent.command_relay import CommandRelay  # noqa: PLC0415
+
+        relay = CommandRelay(request.name, self._loop)
+        self._stack.callback(relay.close)
+        address = addresses.bind(request.name)
+        daemon = self._create_daemon(
+            PersistentLabSettings(name=request.name, address=address, scenario=request.scenario)
+        )
+        self._followers.append(daemon.follow)
+        daemon.take_over(request.plan, timeline, streams)
+        return relay
 
     def _make_tools(self) -> Probes:
         from .workloads.probes import Probes  # noqa: PLC0415  most plans have no tools
@@ -516,7 +553,7 @@ class Lab:
 
     def _report_delays(self) -> None:
         self._stalls.flush()
-        self._report_lateness()
+        self._flush()
 
     def _report_lateness(self) -> None:
         if self._loop.worst_late_s > min(_LATE_REAL_S, _LATE_SCENARIO_S / self._clock.speed):

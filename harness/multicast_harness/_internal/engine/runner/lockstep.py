@@ -19,6 +19,7 @@ from ..common.base import Backend, Emit, Options
 from ..common.processor_watch import ProcessorWatch
 from ..common.programs import Advance, Call, Finish, LabConnection, Reply, Request
 from . import backends
+from .detach import outlive_parent
 from .folder import LOG
 from .pool import grace_period_s
 from .workers import Worker, check_host
@@ -47,7 +48,7 @@ class _ChildConnection:
         self._emit = emit
         self._log = options.folder / LOG
         self._grace_s = grace_period_s(plan)
-        self._is_idle = False
+        self._is_idle = self._is_disowned = False
         self._processors = ProcessorWatch(memfd_create("stalls"))
         options = replace(options, stall_log=self._processors.log)
         self._socket, theirs = socket.socketpair()
@@ -83,8 +84,22 @@ class _ChildConnection:
         reply: Reply = outcome
         return reply
 
+    def prepare_handover(self) -> tuple[int, ...]:
+        """Let the lab outlive this process, and return the descriptors with which a fork can control it."""
+        self.exchange(Call(function=_outlive_parent, duration_s=0))
+        return self._socket.fileno(), self._worker.pidfd
+
+    def disown(self) -> None:
+        """Leave the lab to a fork of this process."""
+        self._is_disowned = True
+        self._socket.close()
+        self._worker.leave()
+        self._processors.close()
+
     def close(self) -> None:
         """Tear the lab down and wait until its process has exited."""
+        if self._is_disowned:
+            return
         try:
             if self._is_idle:
                 self.exchange(Finish())
@@ -97,7 +112,8 @@ class _ChildConnection:
         finally:
             self._socket.close()
             self._worker.kill()
-            self._worker.reap()
+            with suppress(ChildProcessError):  # the lab has been handed over to this fork
+                self._worker.reap()
             self._processors.close()
 
 
@@ -123,6 +139,10 @@ class _SocketController:
         """Send the new records with a reply, or with the error that ended the lab."""
         _send(self._socket, (self.records, outcome))
         self.records.clear()
+
+
+def _outlive_parent(_loop: Loop) -> None:
+    outlive_parent()
 
 
 def _run_lab(backend: Backend, plan: Plan, options: Options, sock: socket.socket) -> None:

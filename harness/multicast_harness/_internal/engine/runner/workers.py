@@ -236,7 +236,7 @@ def die_with_parent(parent: int) -> None:
         os._exit(_CRASHED)
 
 
-def _release_descriptors(kept: tuple[int, ...]) -> None:
+def release_descriptors(kept: tuple[int, ...]) -> None:
     """Release all inherited descriptors except the standard streams and ``kept``.
 
     This lets the parent's pipes reach end of file. The descriptors are redirected to /dev/null instead of
@@ -266,7 +266,7 @@ def _child(
         os.setpgid(0, 0)
         _redirect(log)
         if kept is not None:
-            _release_descriptors(kept)
+            release_descriptors(kept)
         signal.signal(signal.SIGTERM, signal.default_int_handler)
         signal.pthread_sigmask(signal.SIG_SETMASK, mask - TERMINATION_SIGNALS)
         run()

@@ -32,12 +32,14 @@ class GuestConnection:
         self._machine = (
             self._idle.pop()
             if self._idle
-            else GuestKernel(kernel, memory_mb=memory_mb, has_ovs_datapath=has_ovs)
+            else GuestKernel(kernel, memory_mb=memory_mb, has_ovs_datapath=has_ovs, may_outlive_parent=True)
         )
         self._is_waiting = False
+        self._is_reusable = True
         with ExitStack() as stack:
             stack.callback(self._release)
-            stack.enter_context(self._machine.taken())
+            self._lock = stack.enter_context(ExitStack())
+            self._lock.enter_context(self._machine.taken())
             self._machine.suspend()
             self._job = self._machine.submit(plan, options, emit)
             self._mailbox = Mailbox(self._job.folder)
@@ -58,11 +60,23 @@ class GuestConnection:
     def close(self) -> None:
         """Tear the lab down. If it is not waiting for a request, kill its kernel."""
         with self._stack:
-            if self._is_waiting:
+            if self._is_waiting and self._is_reusable:
                 self._is_waiting = False
                 self._mailbox.send_request(Finish())
                 self._job.wait(lambda: None)
                 self._idle.append(self._machine)
+
+    def prepare_handover(self) -> tuple[int, ...]:
+        """Return the descriptors with which a fork can control the lab. The kernel is never reused."""
+        self._lock.close()  # this suspends the kernel, which must not happen once the fork uses it
+        self._is_reusable = False
+        return (self._machine.guard_descriptor,)
+
+    def disown(self) -> None:
+        """Leave the kernel to a fork of this process."""
+        self._stack.pop_all()
+        self._is_waiting = False
+        self._machine.disown()
 
     def _release(self) -> None:
         if self._machine not in self._idle:

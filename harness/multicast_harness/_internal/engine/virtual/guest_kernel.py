@@ -40,6 +40,7 @@ _Result = TypeVar("_Result")
 _FIRST_POLL_INTERVAL_S = 0.0005
 _POLL_INTERVAL_S = 0.01
 _LONG_POLL_INTERVAL_S = 0.2
+_EXIT_LIMIT_S = 5.0
 _POLL_FRACTION = 0.02
 """The polling interval of a long wait, as a fraction of the time waited so far."""
 _GUARD = 'read group; read _; kill -KILL "-$group"; rm -rf "$1"'
@@ -69,7 +70,8 @@ class GuestKernel:
 
     If the socket ``line`` is given, the socket becomes the kernel's serial line. The kernel then runs in real
     time, is never suspended, and hosts the persistent lab that the ``wanted`` argument describes. A kernel in
-    virtual time has the Open vSwitch datapath only if ``has_ovs_datapath`` is true.
+    virtual time has the Open vSwitch datapath only if ``has_ovs_datapath`` is true. ``disown`` requires
+    ``may_outlive_parent``.
     """
 
     def __init__(
@@ -80,7 +82,9 @@ class GuestKernel:
         wanted: bytes = b"",
         memory_mb: int = memory.MEMORY_MB,
         has_ovs_datapath: bool = False,
+        may_outlive_parent: bool = False,
     ) -> None:
+        self._may_outlive_parent = may_outlive_parent
         self._memory_mb = memory_mb
         self._has_ovs_datapath = has_ovs_datapath
         with signals_blocked():
@@ -105,7 +109,9 @@ class GuestKernel:
                 stdin=subprocess.PIPE,
                 stdout=console,
                 stderr=subprocess.STDOUT,
-                process_group=0,
+                # A stopped process group receives SIGHUP if it loses its parent in the same session.
+                start_new_session=self._may_outlive_parent,
+                process_group=None if self._may_outlive_parent else 0,
                 # The kernel creates a folder in $HOME/.uml, and panics if HOME is not set.
                 env=os.environ
                 | KERNEL_ENVIRONMENT
@@ -125,6 +131,23 @@ class GuestKernel:
         atexit.unregister(self.close)
         self._guard.communicate(b"\n")
         self._process.communicate()  # waits, and closes the pipe
+        deadline_s = time.monotonic() + _EXIT_LIMIT_S
+        while self._folder.exists() and time.monotonic() < deadline_s:  # a fork cannot wait for the guard
+            time.sleep(_POLL_INTERVAL_S)
+
+    @property
+    def guard_descriptor(self) -> int:
+        """The descriptor whose last copy must stay open to keep the kernel alive."""
+        assert self._guard.stdin is not None
+        return self._guard.stdin.fileno()
+
+    def disown(self) -> None:
+        """Leave the kernel to a fork of this process, whose exit then kills it."""
+        atexit.unregister(self.close)
+        for process in (self._guard, self._process):
+            assert process.stdin is not None
+            process.stdin.close()
+            process.returncode = 0  # otherwise Python warns that the process is still running
 
     @contextmanager
     def taken(self) -> Iterator[bool]:

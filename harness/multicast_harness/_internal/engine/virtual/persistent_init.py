@@ -15,8 +15,8 @@ import socket
 import sys
 import traceback
 import tty
-from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 from typing import NoReturn
@@ -24,13 +24,12 @@ from typing import NoReturn
 from multicast_harness._internal.analysis.observations.boots import BootError
 from multicast_harness._internal.analysis.observations.model import Phase, Record
 from multicast_harness._internal.engine.common.base import Options, PersistentLabSettings
-from multicast_harness._internal.engine.control import addresses
+from multicast_harness._internal.engine.control import addresses, sessions
+from multicast_harness._internal.engine.control.multiplexer import Multiplexer
 from multicast_harness._internal.engine.netns import NetnsBackend
-from multicast_harness._internal.engine.virtual import sessions
 from multicast_harness._internal.engine.virtual.devices import mount_devices
 from multicast_harness._internal.engine.virtual.guest_images import restore_attributes
 from multicast_harness._internal.engine.virtual.job import internal_error
-from multicast_harness._internal.engine.virtual.multiplexer import Multiplexer
 from multicast_harness._internal.engine.virtual.persistent_labs import HOLD
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.net.sockets.system_calls import mount
@@ -64,14 +63,7 @@ def serve(folder: Path) -> None:
     line = os.open(LINE, os.O_RDWR | os.O_NOCTTY | os.O_NONBLOCK)
     tty.setraw(line)
 
-    def visited() -> socket.socket:
-        here, there = socket.socketpair()
-        if not os.fork():
-            _run_session(there, name)
-        there.close()
-        return here
-
-    junction = Multiplexer(line, opened=visited)
+    junction = Multiplexer(line, opened=partial(sessions.fork_session, name))
     has_ended = False
 
     def listen() -> None:
@@ -120,22 +112,6 @@ def _share_processor() -> None:
     """Give up real-time scheduling, so that a busy lab cannot starve the sessions on the guest's only CPU."""
     os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
     os.setpriority(os.PRIO_PROCESS, 0, _LAB_NICE)
-
-
-def _run_session(sock: socket.socket, lab: str) -> NoReturn:
-    """Serve one connection. Inherited descriptors are closed so that other connections can see EOF."""
-    try:
-        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
-        for descriptor in [int(name) for name in os.listdir("/proc/self/fd")]:  # noqa: PTH208
-            if descriptor > 2 and descriptor != sock.fileno():
-                with suppress(OSError):  # the descriptor used for listing is already closed
-                    os.close(descriptor)
-        sessions.serve(sock, lab)
-    except BaseException:  # noqa: BLE001  the process exits here regardless
-        traceback.print_exc()
-    finally:
-        sys.stderr.flush()
-        os._exit(0)
 
 
 if __name__ == "__main__":

@@ -20,10 +20,10 @@ from multicast_harness._internal.errors import HarnessError, HostError, LabError
 from multicast_harness._internal.plan.types.model import Plan
 from ..common.base import Emit, Options, PersistentLabSettings
 from ..control import addresses
+from ..control.multiplexer import Multiplexer
 from ..netns.network.limits import refusals
 from . import memory
 from .guest_kernel import GuestKernel
-from .multiplexer import Multiplexer
 
 _NICE = -10
 """The nice value of a guest kernel that hosts a persistent lab.

@@ -126,6 +126,11 @@ def _count(verdicts: tuple[Verdict, ...], status: Status) -> str:
     return text
 
 
+def describe_verdict(verdict: Verdict) -> list[str]:
+    """Return the cause and the evidence of an unmet expectation, without its location and without colour."""
+    return _block(verdict, Painter(on=False), None)[1:]
+
+
 def _block(verdict: Verdict, painter: Painter, width: int | None) -> list[str]:
     where = verdict.expectation.where
     head = f"{where.file}:{where.line}  {_one_line(where.text)}"

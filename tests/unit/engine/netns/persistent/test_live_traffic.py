@@ -26,7 +26,12 @@ def test_overdue_datagrams_are_either_sent_or_counted_as_skipped(tmp_path, stall
     timers, datagrams, time = [], [], SimpleNamespace(now_s=0.0)
     streams = LiveTraffic(
         plan,
-        SimpleNamespace(send_one=lambda *datagram: datagrams.append(datagram), flush=lambda: None),
+        SimpleNamespace(
+            send_one=lambda *datagram: datagrams.append(datagram),
+            flush=lambda: None,
+            open_sender=lambda stream: None,
+            joined_hosts=lambda stream: (),
+        ),
         Deliveries(plan),
         lambda group: {},
         SimpleNamespace(call_at=lambda *timer: timers.append(timer)),

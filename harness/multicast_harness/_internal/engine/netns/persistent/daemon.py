@@ -60,6 +60,7 @@ class LabDaemon:
         self._clock = clock
         self._began_s = time.monotonic()
         self._scenario = keep.scenario
+        self._delays_hint = "start the lab with: mcast up --delays FILE"
         self._timeline = LiveTimeline(
             lambda plan: partial(
                 self._execute, Timeline(plan, devices, traffic, emit, partial(move_address, plan, devices))
@@ -98,6 +99,12 @@ class LabDaemon:
         if not self._scenario.at_rest:
             self._timeline.executed = sum(action.at_s <= now_s for action in self._plan.actions)
         self._timeline.follow(self._plan, now_s)
+        self._visitors.listen(self._keep.address)
+
+    def take_over(self, plan: Plan, timeline: LiveTimeline, streams: LiveTraffic) -> None:
+        """Like ``open``, but continue the timeline and the streams of a test, so that no step runs twice."""
+        self._plan, self._timeline, self._streams = plan, timeline, streams
+        self._delays_hint = "open the lab with delays=True"
         self._visitors.listen(self._keep.address)
 
     def _execute(self, timeline: Timeline, action: Action) -> None:
@@ -188,7 +195,7 @@ class LabDaemon:
         now_s = math.ceil(self._clock.now() * 1000) / 1000  # the precision used in the timeline
         scenario = self._scenario.with_steps(request["steps"], now_s, self._plan)
         plan = replace(scenario.plan(), speed=self._built.speed, seed=self._built.seed)
-        check_live_plan(self._built, plan, "start the lab with: mcast up --delays FILE")
+        check_live_plan(self._built, plan, self._delays_hint)
         self._scenario, self._plan = scenario, plan
         done = self._timeline.follow(plan, now_s)
         own = {step.where.file for step in scenario.steps[-len(request["steps"]) :]}

@@ -1,4 +1,4 @@
-"""Start and stop streams on demand in a persistent lab, and track which hosts received their latest
+"""Start and stop streams on demand in a live lab, and track which hosts received their latest
 datagrams.
 """
 
@@ -7,10 +7,12 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from multicast_harness._internal.analysis.observations.model import Arrived, Record, Sent
+from multicast_harness._internal.analysis.observations.schedule import first_due
 from multicast_harness._internal.engine.common.base import Emit
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.net.wire.membership import Address
@@ -118,8 +120,8 @@ class LiveTraffic:
         self._members_of = members_of
         self._loop = loop
         self._clock = clock
-        self._next = {stream.number: stream.sequence_at(plan.duration_s) for stream in plan.streams}
-        """The next sequence number of each stream."""
+        self._next: Counter[int] = Counter()
+        """The lowest sequence number of each stream that has not been used here."""
         self._skipped: Counter[int] = Counter()
         """The number of datagrams per sender that each stream has skipped since it was last started."""
         self._runs: dict[int, object] = {}
@@ -144,7 +146,9 @@ class LiveTraffic:
                 self._deliveries.forget(stream)
                 self._skipped[stream.number] = 0
                 token = self._runs[stream.number] = object()
-                self._send(stream, token, self._clock.now())
+                self._traffic.open_sender(stream)
+                due = first_due(stream, self._clock.now())
+                self._schedule(stream, token, max(due, self._next[stream.number]))
 
     def stop(self, names: Iterable[str]) -> None:
         """Stop the named streams. Their receivers stay in the group."""
@@ -155,19 +159,28 @@ class LiveTraffic:
         wanted = frozenset(names)
         return [stream for stream in self._streams if stream.name in wanted]
 
-    def _send(self, stream: PlanStream, token: object, due_s: float) -> None:
+    def _schedule(self, stream: PlanStream, token: object, sequence: int) -> None:
+        """Send a datagram at its planned time, because verdicts derive that time from the sequence number."""
+        when_s = self._clock.real(stream.sent_at(sequence))
+        self._loop.call_at(when_s, partial(self._send, stream, token, sequence))
+
+    def _send(self, stream: PlanStream, token: object, sequence: int) -> None:
         if self._runs.get(stream.number) is not token:
             return
-        sequence = self._next[stream.number]
-        self._next[stream.number] += 1
         for name in stream.senders:
-            self._traffic.send_one(stream, name, sequence, due_s)
-        next_s, limit_s = due_s + stream.period_s, _MAX_BACKLOG_S * self._clock.speed
-        if (late_s := self._clock.now() - next_s) > limit_s:
+            self._traffic.send_one(stream, name, sequence, stream.sent_at(sequence))
+        sequence = self._next[stream.number] = sequence + 1
+        limit_s = _MAX_BACKLOG_S * self._clock.speed
+        if (late_s := self._clock.now() - stream.sent_at(sequence)) > limit_s:
             skipped = math.ceil((late_s + limit_s) / stream.period_s)
             self._skipped[stream.number] += skipped
-            next_s += skipped * stream.period_s
-        self._loop.call_at(self._clock.real(next_s), partial(self._send, stream, token, next_s))
+            sequence += skipped
+        self._schedule(stream, token, sequence)
+
+    def _with_members(self, stream: PlanStream) -> PlanStream:
+        """Return a stream whose receivers include the hosts that have joined through a step."""
+        receivers = dict.fromkeys((*stream.receivers, *self._traffic.joined_hosts(stream)))
+        return replace(stream, receivers=tuple(receivers))
 
     def stream_states(self) -> list[dict[str, Any]]:
         """Return the state of every stream, with its recent deliveries and the switches' member ports."""
@@ -187,5 +200,5 @@ class LiveTraffic:
                 "members": self._members_of(stream.group) if stream.cast is Cast.MULTICAST else {},
                 "rows": [self._deliveries.row(stream, sender, now_s) for sender in stream.senders],
             }
-            for stream in self._streams
+            for stream in map(self._with_members, self._streams)
         ]

@@ -4,38 +4,59 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from typing import assert_never
+from typing import TYPE_CHECKING, assert_never
 
 from multicast_harness._internal.analysis.observations.model import Record
 from multicast_harness._internal.analysis.observations.program_records import ProgramExited, ProgramOutput
 from multicast_harness._internal.engine.common.programs import (
+    AcceptCommands,
     Advance,
     Call,
     Controller,
     Finish,
     Flush,
     FollowPlan,
+    ListStates,
     ProgramSettings,
     ProgramStartError,
     RecordMulticast,
+    Relay,
     Reply,
     SignalProgram,
     StartProgram,
+    SwitchStreams,
 )
 from multicast_harness._internal.errors import HarnessError, RuleRejectedError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.model import Action, Plan
+from ..linux.namespaces import inside
 from ..recording.clock import Clock
 from ..sandbox.node_power import NodePower
 from ..sandbox.supervisor import Supervisor
 from ..workloads.multicast_watch.watch import MulticastWatch
 from .live_timeline import LiveTimeline, MakeExecutor
+from .live_traffic import LiveTraffic
+
+if TYPE_CHECKING:
+    from .command_relay import CommandRelay
+
+_Command = (
+    StartProgram
+    | SignalProgram
+    | FollowPlan
+    | Advance
+    | Flush
+    | RecordMulticast
+    | SwitchStreams
+    | AcceptCommands
+)
+"""The requests that have no result."""
 
 
 class Lockstep:
     """Executes a test's requests on a settled lab. ``close`` kills the test's programs."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913  the parts of a lab
         self,
         plan: Plan,
         power: NodePower,
@@ -45,7 +66,14 @@ class Lockstep:
         loop: Loop,
         clock: Clock,
         multicast: MulticastWatch,
+        *,
+        streams: LiveTraffic,
+        accept_commands: Callable[[AcceptCommands, LiveTimeline], CommandRelay],
     ) -> None:
+        self._networks = networks
+        self._streams = streams
+        self._accept_commands = accept_commands
+        self._relay: CommandRelay | None = None
         self._plan = plan
         self._loop = loop
         self._clock = clock
@@ -78,8 +106,8 @@ class Lockstep:
                 on_flush()
             try:
                 error = value = None
-                if isinstance(request, Call):
-                    value = request.function(self._loop)
+                if isinstance(request, Call | ListStates | Relay):
+                    value = self._evaluate(request)
                 else:
                     self._handle(request)
             except (ProgramStartError, RuleRejectedError) as rejected:
@@ -97,9 +125,19 @@ class Lockstep:
         """Record the remaining output and kill all programs."""
         self._programs.close()
 
-    def _handle(
-        self, request: StartProgram | SignalProgram | FollowPlan | Advance | Flush | RecordMulticast
-    ) -> None:
+    def _evaluate(self, request: Call | ListStates | Relay) -> object:
+        if isinstance(request, Call):
+            return request.function(self._loop)
+        if isinstance(request, Relay):
+            assert self._relay is not None
+            return self._relay.relay(request.data, request.duration_s)
+        states = {}
+        for host in request.hosts:
+            with inside(self._networks[host]):
+                states[host] = request.inspector.list_state(host)
+        return states
+
+    def _handle(self, request: _Command) -> None:
         match request:
             case StartProgram():
                 self._programs.power.wait_for_boot(request.host)
@@ -121,6 +159,10 @@ class Lockstep:
                 self._multicast.record_all()
             case RecordMulticast():
                 self._multicast.record(request.host)
+            case SwitchStreams():
+                (self._streams.start if request.on else self._streams.stop)(request.names)
+            case AcceptCommands():
+                self._relay = self._accept_commands(request, self._timeline)
             case _:
                 assert_never(request)
 

@@ -34,8 +34,13 @@ class QuerySniffers:
         clock: Clock,
         emit: Emit,
         enter_host: Callable[[str], AbstractContextManager[None]],
+        *,
+        on_all_hosts: bool = False,
     ) -> None:
-        self._hosts = tuple(host for host in plan.hosts if host.name in plan.query_recording_hosts)
+        """Prepare the hosts whose queries the plan expects, or all hosts if a test may ask for any."""
+        self._hosts = tuple(
+            host for host in plan.hosts if on_all_hosts or host.name in plan.query_recording_hosts
+        )
         self._loop = loop
         self._clock = clock
         self._emit = emit

@@ -132,7 +132,8 @@ class TrafficSockets:
         self._streams = {stream.number: stream for stream in plan.streams}
         self._senders = StreamSenders(plan)
         self._send_times = SendTimes(plan)
-        self._sends = True
+        self._sending = set(self._streams)
+        """The streams whose senders have sockets."""
         self._receivers: dict[ReceiverKey, socket.socket] = {}
         self._taps: dict[tuple[str, int], socket.socket] = {}
         """The packet sockets that detect flooded datagrams, keyed by host and IP version."""
@@ -166,15 +167,28 @@ class TrafficSockets:
     def open(self, *, sends: bool = True) -> None:
         """Open every socket that the streams need, without joining any group.
 
-        If ``sends`` is false, only the sockets of the receivers are opened.
+        If ``sends`` is false, only the sockets of the multicast receivers are opened until ``open_sender``.
         """
-        self._sends = sends
+        if not sends:
+            self._sending.clear()
         for host in self._plan.hosts:
             with self._enter(host.name):
                 if host.most_memberships:
                     allow_memberships(host.most_memberships)
                 self._indexes |= _find_indexes(host, by_address=host.has_linux_state)
                 self._open_host(host)
+
+    def open_sender(self, stream: PlanStream) -> None:
+        """Open the sockets of a stream that ``open`` has omitted, because a program may need their ports."""
+        if stream.number not in self._sending:
+            self._sending.add(stream.number)
+            for host in self._plan.hosts:
+                with self._enter(host.name):
+                    self._open_host(host, (stream,))
+
+    def joined_hosts(self, stream: PlanStream) -> list[str]:
+        """Return the hosts that have joined the group of a stream."""
+        return [host for host, streams in self._joined.items() if stream.number in streams]
 
     def follow_addresses(self, node: str, *, is_new: bool = False) -> None:
         """Update the interface indexes of a node after commands have removed, added or moved its addresses.
@@ -255,17 +269,20 @@ class TrafficSockets:
     def _open_host(self, host: PlanHost, streams: Iterable[PlanStream] | None = None) -> None:
         """Open a host's packet sockets, and its sockets for the given streams or else for all streams."""
         for stream in self._plan.streams:
-            if self._sends and host.name in stream.watchers:
+            if stream.number in self._sending and host.name in stream.watchers:
                 self._open_tap(host, stream.group.version)
         for stream in self._plan.streams if streams is None else streams:
             self._open_stream(host, stream)
-        if any(host.name in s.receivers for s in self._plan.streams if s.cast is Cast.UNICAST):
+        unicast = (stream for stream in self._plan.streams if stream.cast is Cast.UNICAST)
+        if any(stream.number in self._sending and host.name in stream.receivers for stream in unicast):
             announce(interface_of(host))
 
     def _open_stream(self, host: PlanHost, stream: PlanStream) -> None:
         if not (index := self._indexes[host.name, stream.group.version]):
             return
-        if self._sends and host.name in stream.senders:
+        if stream.cast is Cast.UNICAST and stream.number not in self._sending:
+            return
+        if stream.number in self._sending and host.name in stream.senders:
             may_lose_address = stream.cast is Cast.MULTICAST and host.name in self._plan.changed_interfaces
             self._senders.open(host, stream, index, binds=host.name in self._moved or may_lose_address)
         if host.name in self._members[stream.number] and stream.number not in self._of_vxlans:

@@ -3,7 +3,7 @@
 The line is a socket on the host and a serial device in the guest (arch/um/drivers/ssl.c). Both ends use the
 same protocol: data from a connection is sent with the connection's number and is written to the matching
 connection at the other end. Each connection has its own flow control window, so a connection that is not
-being read does not block the others.
+being read does not block the others. The held lab of a Python test uses the same protocol on any backend.
 
 Once the guest's serial line has been throttled, it never receives again (``deactivate_chan`` in
 arch/um/drivers/chan_kern.c, Linux 6.1 to 7.3). The terminal layer throttles it when its 4096-byte buffer is
@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 
 from multicast_harness._internal.errors import LabError
-from ..control.frames import ready
+from .frames import ready
 
 _HEADER = struct.Struct("!IBI")
 _NUMBER = struct.Struct("!I")
@@ -87,6 +87,11 @@ class Multiplexer:
         self._last += 1
         self._add(self._last, sock)
         self._send(self._last, _Kind.OPEN)
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether no connection is open and nothing remains to be sent."""
+        return not self._connections and not self._unsent
 
     def note(self, data: bytes) -> None:
         """Send a status message, which belongs to no connection, to the other end of the serial line."""

@@ -1,7 +1,7 @@
-"""Handle user requests to a persistent lab inside its UML kernel, with one process per connection.
+"""Handle user requests that reach a lab through a multiplexer, with one process per connection.
 
-Requests are forwarded to the lab unchanged. Namespace descriptors in a response cannot leave the guest
-kernel, so the user's program is run in those namespaces here and its standard streams are relayed to the
+Requests are forwarded to the lab unchanged. Namespace descriptors in a response cannot cross the
+multiplexer, so the user's program is run in those namespaces here and its standard streams are relayed to the
 client.
 """
 
@@ -16,19 +16,46 @@ import socket
 import struct
 import sys
 import termios
+import traceback
 from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
 from typing import NoReturn
 
 from multicast_harness._internal import streams
 from multicast_harness._internal.errors import HarnessError
-from ..control import addresses, local_exec, messages
-from ..control.frames import CHUNK, ExecRequest, Frames, Kind, Signals, Size, ready
+from multicast_harness._internal.net.sockets.system_calls import set_parent_death_signal
+from . import addresses, local_exec, messages
+from .frames import CHUNK, ExecRequest, Frames, Kind, Signals, Size, ready
 
 _RESPONSE_TIMEOUT_S = 20.0
 _STDIN, _STDOUT, _STDERR = range(3)
 _TERMINAL_SIGNALS = (signal.SIGINT, signal.SIGQUIT, signal.SIGCONT)
 """The signals that a terminal or shell sends to the whole process group of a command."""
+
+
+def fork_session(lab: str) -> socket.socket:
+    """Start a process that serves one connection to a lab, and return the other end of that connection."""
+    here, there = socket.socketpair()
+    if not os.fork():
+        _run_session(there, lab)
+    there.close()
+    return here
+
+
+def _run_session(sock: socket.socket, lab: str) -> NoReturn:
+    """Serve one connection. Inherited descriptors are closed so that other connections can see EOF."""
+    try:
+        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        for descriptor in [int(name) for name in os.listdir("/proc/self/fd")]:  # noqa: PTH208
+            if descriptor > 2 and descriptor != sock.fileno():
+                with suppress(OSError):  # the descriptor used for listing is already closed
+                    os.close(descriptor)
+        serve(sock, lab)
+    except BaseException:  # noqa: BLE001  the process exits here regardless
+        traceback.print_exc()
+    finally:
+        sys.stderr.flush()
+        os._exit(0)
 
 
 def serve(sock: socket.socket, lab: str) -> None:
@@ -38,7 +65,8 @@ def serve(sock: socket.socket, lab: str) -> None:
         return
     with closing(addresses.connect(lab, _RESPONSE_TIMEOUT_S)) as inner:
         messages.send(inner, request[0])
-        if request[0].get("do") == "end":  # the client waits until this kernel exits
+        if request[0].get("do") == "end":  # the client waits until the lab is gone
+            set_parent_death_signal(signal.SIGKILL)
             signal.pause()
         found = messages.receive(inner)
     if found is None:

@@ -1,0 +1,79 @@
+"""Serve ``mcast exec`` and the other commands in a lab that is reachable only through a test's requests.
+
+A kernel in virtual time has no serial line, so ``Relay`` requests carry the multiplexed connections instead.
+"""
+
+from __future__ import annotations
+
+import gc
+import os
+import signal
+import socket
+import traceback
+from contextlib import suppress
+from functools import partial
+from typing import NoReturn
+
+from multicast_harness._internal.engine.common.guest import is_guest_kernel
+from multicast_harness._internal.engine.control.multiplexer import Multiplexer
+from multicast_harness._internal.engine.control.sessions import fork_session
+from multicast_harness._internal.errors import LabError
+from multicast_harness._internal.net.sockets.loop import Loop
+from multicast_harness._internal.net.sockets.system_calls import set_parent_death_signal
+from ..sandbox.spawning import close_all_but
+
+_READ_SIZE = 1 << 20
+_MIN_STEP_S = 0.001
+"""The time for which the lab runs at least. In virtual time, the sessions run only while the lab sleeps."""
+
+
+class CommandRelay:
+    """The lab's end of the line, and the process that starts a session for each connection on that line."""
+
+    def __init__(self, lab: str, loop: Loop) -> None:
+        self._loop = loop
+        self._line, theirs = socket.socketpair()
+        with theirs:
+            self._process = os.fork()
+            if not self._process:
+                _serve(theirs, lab)
+
+    def relay(self, data: bytes, duration_s: float) -> bytes | None:
+        """Deliver bytes, run the lab, and return what the sessions have sent.
+
+        Return None if a command has ended the lab.
+        """
+        self._line.sendall(data)
+        try:
+            self._loop.run_until(self._loop.now() + max(duration_s, _MIN_STEP_S))
+        except KeyboardInterrupt:
+            return None
+        with suppress(BlockingIOError):
+            return self._line.recv(_READ_SIZE, socket.MSG_DONTWAIT)
+        return b""
+
+    def close(self) -> None:
+        """End the process. Its sessions end their programs when their connections close."""
+        self._line.close()
+        os.kill(self._process, signal.SIGKILL)
+        os.waitpid(self._process, 0)
+
+
+def _serve(line: socket.socket, lab: str) -> NoReturn:
+    try:
+        set_parent_death_signal(signal.SIGKILL)
+        gc.disable()  # finalisers of inherited objects must not close reused descriptors
+        signal.set_wakeup_fd(-1)
+        close_all_but(line.fileno())
+        signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # let the kernel reap the sessions
+        if not is_guest_kernel():  # a user's shell must not inherit the lab's priority
+            os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
+        line.setblocking(False)
+        multiplexer = Multiplexer(line.fileno(), opened=partial(fork_session, lab))
+        with suppress(LabError):  # the lab has closed the line
+            while True:
+                multiplexer.turn({}, None)
+    except BaseException:  # noqa: BLE001  the process exits here regardless
+        traceback.print_exc()
+    finally:
+        os._exit(0)

@@ -1,0 +1,53 @@
+"""Apply the ``--harness-*`` options to the lab of a Python test, or reject them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from .lab_results import folder_name, labs_folder
+from .shared import selected_backends, tell
+
+HOST_CONTROL = "--harness-allow-host-control"
+PCAP = "--harness-pcap"
+HOLD = "--harness-hold"
+_ONLY_FOR_SCENARIOS = (
+    "--harness-compare",
+    "--harness-alternatives",
+    "--harness-real-switch",
+    "--harness-listen-first",
+    "--harness-allow-other-hosts",
+)
+
+
+def reject_options(config: pytest.Config, *others: str, subject: str = "a Python test") -> None:
+    """Fail the current test if an option is set that it would ignore, because a pass would be misleading."""
+    for option in (*_ONLY_FOR_SCENARIOS, *others):
+        if config.getoption(option):
+            remedy = "select the scenario files with -m scenario, or omit the option"
+            pytest.fail(f"{option} does not support {subject}; {remedy}", pytrace=False)
+    if config.getoption("--harness-durations"):
+        tell(config, "--harness-durations covers only the scenario files, and not the Python tests")
+
+
+def with_options(item: pytest.Item, given: dict[str, Any]) -> dict[str, Any]:
+    """Return the arguments of an ``open_lab`` call, with defaults from pytest's options."""
+    config = item.config
+    reject_options(config)
+    backends = selected_backends(config)
+    if len(backends) > 1 and not given.get("backend"):
+        pytest.fail(
+            "--harness-backend: open_lab can use only one backend; select one, or use the mcast_lab fixture",
+            pytrace=False,
+        )
+    defaults = {
+        "backend": next(iter(backends), None),
+        "seed": config.getoption("--harness-seed"),
+        "folder": labs_folder(config),
+        "name": f"{folder_name(item)}-lab",
+    }
+    arguments = defaults | {name: value for name, value in given.items() if value is not None}
+    arguments["allow_host_control"] = given.get("allow_host_control") or config.getoption(HOST_CONTROL)
+    arguments["pcap"] = list(dict.fromkeys((*given.get("pcap", ()), *config.getoption(PCAP))))
+    return arguments
