@@ -62,4 +62,4 @@ def test_lab_fixture_does_not_emulate_the_real_switch(project):
     with bench():
         result = project.runpytest(MAPPING, "-k", "test_program")
     result.assert_outcomes(errors=1)
-    result.stdout.fnmatch_lines(["*supports only scenario files*"])
+    result.stdout.fnmatch_lines(["*--harness-real-switch does not support a Python test*"])

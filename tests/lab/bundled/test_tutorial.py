@@ -16,6 +16,7 @@ EXIT_CODES = {
     "docs/guides/diagnosing.md": [0, 1, 0],
     "docs/guides/rehearsing.md": [0, 1, 0, 1],
     "docs/guides/importing.md": [0, 0, 0],
+    "docs/guides/testing-programs.md": [1, 0, 0, 0, 0],
 }
 PAGES_WITH_LATER_COMMANDS = {"README.md", "docs/guides/tutorial.md", "docs/guides/diagnosing.md"}
 """tests/unit/docs/test_guide_transcripts.py runs the commands that follow the last lab of these pages."""
@@ -32,7 +33,7 @@ def _boot_tools(kernel, tmp_path_factory):
 
 @pytest.mark.parametrize("page", EXIT_CODES)
 def test_transcripts_match_output_of_labs(page, tmp_path, request):
-    if page in {"README.md", "docs/guides/rehearsing.md"}:
+    if page in {"README.md", "docs/guides/rehearsing.md", "docs/guides/testing-programs.md"}:
         request.getfixturevalue("kernel")
     exit_codes = follow(page, tmp_path, with_labs=True, until_last_lab=page in PAGES_WITH_LATER_COMMANDS)
     assert exit_codes == EXIT_CODES[page]

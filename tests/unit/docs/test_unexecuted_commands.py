@@ -20,7 +20,6 @@ NOT_FOLLOWED = {
     "docs/guides/mininet.md": "runs mn, which cleans up the whole host after a failure",
     "docs/guides/persistent-labs.md": "is an interactive session",
     "docs/guides/real-switches.md": "needs a real switch",
-    "docs/guides/testing-programs.md": "prints the files of examples/python-cluster, which CI runs",
     "docs/guides/virtual-time.md": "builds a kernel",
 }
 """The reason why no test follows each of these pages. ``NOT_RUN`` has the exceptions on other pages."""
