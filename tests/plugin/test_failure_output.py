@@ -1,4 +1,7 @@
-"""The whole output of a failed Python test, from the files of the guide, matches a golden file."""
+"""The whole output of a failed Python test, from the files of the guide, matches a golden file.
+
+Set UPDATE_GOLDEN=1 to rewrite that file.
+"""
 
 import os
 import re

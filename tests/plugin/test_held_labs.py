@@ -72,7 +72,7 @@ def test_waiting(shared):
     (HERE / "waiting").touch()
     time.sleep(600)
 """
-LIMIT_S = 120
+LIMIT_S = 90
 
 
 class Project:
@@ -88,7 +88,8 @@ class Project:
             self.environment |= {"HOME": str(folder), "XDG_CACHE_HOME": str(folder)}
 
     def start(self, module, *arguments):
-        code = f"import os, runpy; os.chdir({str(self.folder)!r}); runpy.run_module({module!r}, run_name='__main__')"
+        code = f"import os, runpy; os.chdir({str(self.folder)!r}); "
+        code += f"runpy.run_module({module!r}, run_name='__main__')"
         command = another_user.command(self.user, code, *arguments)
         return subprocess.Popen(
             command, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True

@@ -48,7 +48,7 @@ APPLIED = {
     "--harness-pcap": ("--harness-pcap=sw1:p1", "(lab.folder / 'sw1-p1.pcap').exists()"),
     "--harness-allow-host-control": (
         "--harness-allow-host-control",
-        "int(lab.nodes['n1'].run('sh', '-c', 'grep CapBnd /proc/self/status').stdout.split()[1], 16) >> 25 & 1",
+        "int(lab.nodes['n1'].run('grep', 'CapBnd', '/proc/self/status').stdout.split()[1], 16) >> 25 & 1",
     ),
 }
 REJECTED = {
@@ -171,8 +171,10 @@ def test_last(lab):
 def test_indirect_parameter_selects_the_scenario(project):
     pytester = project(
         """
+VARIANTS = ["two.scenario.yaml::querier", "two.scenario.yaml::quiet"]
+
 @pytest.mark.mcast_lab("two.scenario.yaml::querier", seeds=[1, 2])
-@pytest.mark.parametrize("mcast_lab", ["two.scenario.yaml::querier", "two.scenario.yaml::quiet"], indirect=True)
+@pytest.mark.parametrize("mcast_lab", VARIANTS, indirect=True)
 def test_querier(mcast_lab):
     assert mcast_lab.tables("sw1").querier
 

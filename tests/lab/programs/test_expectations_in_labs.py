@@ -19,7 +19,7 @@ DATA = {
     },
     "traffic": {
         "video": {"group": GROUP, "senders": "n1", "receivers": "n2", "rate": "10/s"},
-        "pings": {"pattern": "mesh", "group": "239.1.2.4"},
+        "pings": {"mesh": "n", "group": "239.1.2.4", "port": 4320},
     },
 }
 
@@ -127,7 +127,7 @@ def test_restarted_stream_keeps_its_schedule(lab):
 
 
 def test_datagrams_on_a_slow_link_are_not_counted_as_lost(lab):
-    lab.do(impair={"node": "n2", "delay": "5s"})
+    lab.do(impair={"between": ["sw1", "n2"], "delay": "5s"})
     assert not holds(lab, deliver="video", result="none", until=1)
     assert holds(lab, deliver="video", result="all", until=1)
 
@@ -135,6 +135,7 @@ def test_datagrams_on_a_slow_link_are_not_counted_as_lost(lab):
 def test_unicast_of_a_mesh_is_sent_only_on_request(lab):
     assert ":4321 " not in lab.nodes["n3"].run("ss", "-uan").stdout
     lab.start_traffic("pings")
+    assert ":4321 " in lab.nodes["n3"].run("ss", "-uan").stdout
     assert holds(lab, deliver="pings", by="unicast", result="all")
     lab.do(link_down="n3")
     assert not holds(lab, deliver="pings", by="unicast", result="all")

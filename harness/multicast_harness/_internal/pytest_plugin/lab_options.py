@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from .lab_results import folder_name, labs_folder
-from .shared import selected_backends, tell
+from .shared import IS_CALLED_KEY, selected_backends, tell
 
 HOST_CONTROL = "--harness-allow-host-control"
 PCAP = "--harness-pcap"
@@ -41,11 +41,12 @@ def with_options(item: pytest.Item, given: dict[str, Any]) -> dict[str, Any]:
             "--harness-backend: open_lab can use only one backend; select one, or use the mcast_lab fixture",
             pytrace=False,
         )
+    title = item.name if IS_CALLED_KEY in item.stash else item.path.stem  # a fixture may serve many tests
     defaults = {
         "backend": next(iter(backends), None),
         "seed": config.getoption("--harness-seed"),
         "folder": labs_folder(config),
-        "name": f"{folder_name(item)}-lab",
+        "name": f"{folder_name(item, title)}-lab",
     }
     arguments = defaults | {name: value for name, value in given.items() if value is not None}
     arguments["allow_host_control"] = given.get("allow_host_control") or config.getoption(HOST_CONTROL)

@@ -197,10 +197,10 @@ def id_of(item: pytest.Item) -> str:
     return re.sub(r"@[^\]:]*$", "", item.nodeid)
 
 
-def folder_name(item: pytest.Item) -> str:
-    """Return a portable folder name that no other test has."""
+def folder_name(item: pytest.Item, title: str = "") -> str:
+    """Return a portable folder name that no other test has. It begins with ``title`` or the test's name."""
     digest = hashlib.sha256(f"{item.path}::{id_of(item)}".encode()).hexdigest()[:8]
-    return f"{re.sub(r'[^A-Za-z0-9_]+', '-', item.name).strip('-')[:_MAX_NAME_LENGTH]}-{digest}"
+    return f"{re.sub(r'[^A-Za-z0-9_]+', '-', title or item.name).strip('-')[:_MAX_NAME_LENGTH]}-{digest}"
 
 
 def _message(report: pytest.TestReport) -> str:

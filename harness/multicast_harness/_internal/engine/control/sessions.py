@@ -23,7 +23,6 @@ from typing import NoReturn
 
 from multicast_harness._internal import streams
 from multicast_harness._internal.errors import HarnessError
-from multicast_harness._internal.net.sockets.system_calls import set_parent_death_signal
 from . import addresses, local_exec, messages
 from .frames import CHUNK, ExecRequest, Frames, Kind, Signals, Size, ready
 
@@ -66,8 +65,8 @@ def serve(sock: socket.socket, lab: str) -> None:
     with closing(addresses.connect(lab, _RESPONSE_TIMEOUT_S)) as inner:
         messages.send(inner, request[0])
         if request[0].get("do") == "end":  # the client waits until the lab is gone
-            set_parent_death_signal(signal.SIGKILL)
-            signal.pause()
+            ready({sock.fileno(): select.POLLIN})
+            return
         found = messages.receive(inner)
     if found is None:
         return

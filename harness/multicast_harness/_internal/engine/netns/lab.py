@@ -362,7 +362,7 @@ class Lab:
             PersistentLabSettings(name=request.name, address=address, scenario=request.scenario)
         )
         self._followers.append(daemon.follow)
-        daemon.take_over(request.plan, timeline, streams)
+        daemon.take_over(request.plan, timeline, streams, on_end=relay.end)
         return relay
 
     def _make_tools(self) -> Probes:

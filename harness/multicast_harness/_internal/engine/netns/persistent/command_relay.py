@@ -32,6 +32,7 @@ class CommandRelay:
 
     def __init__(self, lab: str, loop: Loop) -> None:
         self._loop = loop
+        self._has_ended = False
         self._line, theirs = socket.socketpair()
         with theirs:
             self._process = os.fork()
@@ -44,13 +45,16 @@ class CommandRelay:
         Return None if a command has ended the lab.
         """
         self._line.sendall(data)
-        try:
-            self._loop.run_until(self._loop.now() + max(duration_s, _MIN_STEP_S))
-        except KeyboardInterrupt:
+        self._loop.run_until(self._loop.now() + max(duration_s, _MIN_STEP_S))
+        if self._has_ended:
             return None
         with suppress(BlockingIOError):
             return self._line.recv(_READ_SIZE, socket.MSG_DONTWAIT)
         return b""
+
+    def end(self) -> None:
+        """Report in the next result that a command has ended the lab."""
+        self._has_ended = True
 
     def close(self) -> None:
         """End the process. Its sessions end their programs when their connections close."""

@@ -60,6 +60,7 @@ class LabDaemon:
         self._clock = clock
         self._began_s = time.monotonic()
         self._scenario = keep.scenario
+        self._on_end: Callable[[], None] | None = None
         self._delays_hint = "start the lab with: mcast up --delays FILE"
         self._timeline = LiveTimeline(
             lambda plan: partial(
@@ -101,9 +102,12 @@ class LabDaemon:
         self._timeline.follow(self._plan, now_s)
         self._visitors.listen(self._keep.address)
 
-    def take_over(self, plan: Plan, timeline: LiveTimeline, streams: LiveTraffic) -> None:
+    def take_over(
+        self, plan: Plan, timeline: LiveTimeline, streams: LiveTraffic, on_end: Callable[[], None]
+    ) -> None:
         """Like ``open``, but continue the timeline and the streams of a test, so that no step runs twice."""
         self._plan, self._timeline, self._streams = plan, timeline, streams
+        self._on_end = on_end
         self._delays_hint = "open the lab with delays=True"
         self._visitors.listen(self._keep.address)
 
@@ -224,6 +228,9 @@ class LabDaemon:
         return {"streams": [state for state in states if not names or state["name"] in names]}, ()
 
     def _end(self, request: Message) -> Answer:
-        """Shut down the lab, as Ctrl-C does."""
+        """Shut down the lab, as Ctrl-C does, or let the owner of a test's lab do that."""
         del request
-        raise KeyboardInterrupt
+        if self._on_end is None:
+            raise KeyboardInterrupt
+        self._on_end()
+        return {}, ()
