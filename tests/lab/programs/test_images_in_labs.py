@@ -9,9 +9,11 @@ from pathlib import PurePath
 import pytest
 from multicast_harness import open_lab, run_scenario
 from multicast_harness._internal.engine.common.programs import ProgramStartError
+from multicast_harness._internal.engine.control import client
 from multicast_harness._internal.engine.kernels import cache as kernel_cache
 from multicast_harness._internal.engine.runner import backends, plan_file
 from multicast_harness._internal.errors import ExitCode, HostError, ImageError, ScenarioError
+from multicast_harness._internal.testing.fixture.holding import hold
 
 from support.fakes.images import write_archive
 from support.fakes.runnable_images import image_cache_in, program_layer, write_root
@@ -134,6 +136,20 @@ def test_image_keeps_the_protection_of_the_host(lab):
     root_options, *restrictions = protection(lab.nodes["n1"])
     assert "nodev" in root_options
     assert tuple(restrictions) == protection(lab.nodes["plain"])[1:]
+
+
+def test_lab_with_images_sends_streams_and_can_be_held(project, backend, tmp_path):
+    (project / "held.scenario.yaml").write_text(NETWORK + "traffic: {video: {group: 239.1.2.3, rate: 10/s}}")
+    with open_lab("held.scenario.yaml", backend=backend, directory=project, folder=tmp_path) as lab:
+        shell(lab.nodes["n1"], "echo changed > /version")
+        lab.start_traffic()
+        lab.expect(deliver="video", to="n1", senders="n2", result="all")
+        name = hold(lab._session)
+    try:
+        command = (sys.executable, "-m", "multicast_harness", "exec", "--lab", name, "n1", "cat", "/version")
+        assert subprocess.run(command, capture_output=True, timeout=90, check=True).stdout == b"changed\n"
+    finally:
+        client.end(name)
 
 
 def has_unused_install(lab):

@@ -72,11 +72,10 @@ class Deliveries:
 
     def _note(self, stream: int, sender: str, sequence: int, at_s: float) -> set[str]:
         sent = self._heard.setdefault((stream, sender), {})
-        if sequence not in sent:
-            sent[sequence] = (at_s, set())
-            if len(sent) > self._kept[stream]:
-                del sent[min(sent)]
-        return sent[sequence][1]
+        _, hosts = sent.setdefault(sequence, (at_s, set()))
+        if len(sent) > self._kept[stream]:
+            del sent[min(sent)]  # on a slow link, this can be the datagram that has just arrived
+        return hosts
 
     def forget(self, stream: PlanStream) -> None:
         """Discard the delivery history of a stream."""
