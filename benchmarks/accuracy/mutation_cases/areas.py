@@ -73,6 +73,7 @@ _REVIEW = Topic(
         "plan/fix_changes",
         "plan/fix_difference",
         "plan/replaced_values",
+        "plan/symptoms",
         "plan/traffic_changes",
     ),
     tests=(

@@ -127,9 +127,9 @@ def _membership_periods(subject: Subject, plan: Plan) -> dict[str, _Period]:
 def _limit_hosts(expectation: _AboutHosts, checked: _AboutHosts) -> LimitedExpectation:
     """Limit the hosts that are checked, and the peers about which they report."""
     hosts = _common(expectation.hosts, checked.hosts)
-    peers = _common(_peers(expectation), _peers(checked))
-    omitted = _describe_missing((*checked.hosts, *_peers(checked)), (*hosts, *peers))
-    if not hosts or (_peers(checked) and (not peers or len({*hosts, *peers}) == 1)):
+    peers = _common(peers_of(expectation), peers_of(checked))
+    omitted = _describe_missing((*checked.hosts, *peers_of(checked)), (*hosts, *peers))
+    if not hosts or (peers_of(checked) and (not peers or len({*hosts, *peers}) == 1)):
         return LimitedExpectation((), omitted or "the fault lacks the hosts that the fix checks")
     limited = replace(expectation, hosts=hosts)
     if isinstance(limited, ExpectReport):
@@ -139,7 +139,8 @@ def _limit_hosts(expectation: _AboutHosts, checked: _AboutHosts) -> LimitedExpec
     return LimitedExpectation((limited,), omitted)
 
 
-def _peers(expectation: Expectation) -> tuple[str, ...]:
+def peers_of(expectation: Expectation) -> tuple[str, ...]:
+    """Return the peers about which the hosts of a probe or a discovery report."""
     if isinstance(expectation, ExpectReport):
         return expectation.peers
     return expectation.others if isinstance(expectation, ExpectFound) else ()
@@ -165,15 +166,16 @@ def _limit_cluster(
     expectation: ExpectCluster, control: Plan, checked: ExpectCluster, fix: Plan
 ) -> LimitedExpectation:
     """Omit the check of a cluster from which the fix removes a node, because that node alone can fail it."""
-    remaining = _running_nodes(checked, fix)
-    removed = [node for node in _running_nodes(expectation, control) if node not in remaining]
+    remaining = running_nodes(checked, fix)
+    removed = [node for node in running_nodes(expectation, control) if node not in remaining]
     if removed:
         names = ", ".join(removed)
         return LimitedExpectation((), f"the fix does not check {names}, which it removes from the cluster")
     return LimitedExpectation((expectation,))
 
 
-def _running_nodes(expectation: ExpectCluster, plan: Plan) -> list[str]:
+def running_nodes(expectation: ExpectCluster, plan: Plan) -> list[str]:
+    """Return the nodes of a cluster that the timeline leaves running at the time of an expectation."""
     cluster = next(tool for tool in plan.tools if tool.number == expectation.tool)
     stops = find_cluster_stops(plan.actions)
     return [node for node in cluster.hosts if is_running(stops, node, expectation.last_s)]

@@ -246,7 +246,7 @@ class ScenarioItem(pytest.Item):
             *((WARNING, warning) for warning in outcome.warnings),
             *([(DURATION, outcome.plan.duration_s)] if outcome.status is not None else []),
             *([(FAULT_CAUSE, outcome.fault_cause)] if outcome.fault_cause else []),
-            *([(CHANGE, outcome.review.change)] if outcome.review.change else []),
+            *([(CHANGE, outcome.review.summary)] if outcome.review.summary else []),
         ]
         if may_skip(self.config, outcome.error) and self.request.real_switch is None:
             pytest.skip(f"{outcome.error}; to run without a lab, use --harness-backend model")

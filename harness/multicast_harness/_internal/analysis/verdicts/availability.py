@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass
+from itertools import combinations
 
 from multicast_harness._internal.plan.types.outages import find_cluster_outages
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
@@ -158,6 +159,23 @@ class Availability:
         quorate = (node for node in cluster.hosts if log.is_quorate(cluster, node, at_s))
         rings = {frozenset(log.members(cluster.number, node, at_s)) for node in quorate}
         return any(ring.isdisjoint(other) for ring in rings for other in rings if ring and other)
+
+    def split_brains(self) -> list[Period]:
+        """Return the periods in which two disjoint rings both have quorum."""
+        log = self.history.clusters
+        periods: dict[frozenset[str], list[Period]] = {}
+        for node in self.cluster.hosts:
+            quorate = self.quorate(node)
+            paused = [(pause.from_s, pause.until_s) for pause in log.pauses.get(node, ())]
+            for period, members in self.rings(node):
+                for awake in gaps(paused, *period):
+                    periods.setdefault(frozenset(members), []).extend(clipped(quorate, *awake))
+        found = []
+        for ring, other in combinations(periods, 2):
+            if ring.isdisjoint(other):
+                for period in merged(periods[ring]):
+                    found += clipped(periods[other], *period)
+        return merged(found)
 
     def _pauses(self, node: str) -> list[Period]:
         events = self._events[node]

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from dataclasses import replace
+from itertools import pairwise
 
 from multicast_harness._internal.plan.types.model import ExpectCluster
 from multicast_harness._internal.plan.types.outages import Outage, Outages, find_restarts, is_running
 from ..observations.history import History
 from . import phrases
-from .clusters import expected_cluster
+from .availability import Period, merged
+from .clusters import expected_cluster, has_state
 from .finding import Finding
 from .model import Status
 from .outages import evaluate_state, evaluate_with_outages
@@ -42,6 +44,14 @@ def first_difference_s(history: History, expectation: ExpectCluster) -> float | 
     """Return the first time from ``since_s`` on at which the state differs, or None if it never does."""
     found = _scan(history, expectation, 0.0)
     return found[0] if found is not None and found[1].status is Status.FAILED else None
+
+
+def periods_of_state(history: History, state: ExpectCluster) -> list[Period]:
+    """Return the periods of a run in which a cluster has the rings and the quorum of an expectation."""
+    end_s = history.plan.duration_s
+    times_s = sorted(at_s for at_s in _change_times_s(history, state) if at_s < end_s)
+    periods = pairwise((*times_s, end_s))
+    return merged(period for period in periods if has_state(history, state, period[0]))
 
 
 def _find_difference(history: History, expectation: ExpectCluster, slack_s: float) -> Finding | None:

@@ -95,6 +95,11 @@ def evaluate_cluster(
     )
 
 
+def has_state(history: History, expectation: ExpectCluster, at_s: float) -> bool:
+    """Return whether the rings and the quorum match an expectation at a time, without explaining why."""
+    return not any(_differences(history, expectation, expected_cluster(history, expectation), at_s))
+
+
 def _conclusion(
     history: History, expectation: ExpectCluster, cluster: PlanCorosync, first: Violation | None
 ) -> str:

@@ -101,7 +101,7 @@ def overall(verdicts: Iterable[Verdict]) -> Status:
 
 def judge_expectation(history: History, expectation: Expectation) -> Verdict:
     """Evaluate and explain one expectation, without the assumptions on which the verdict depends."""
-    finding = _find(history, expectation)
+    finding = evaluate_expectation(history, expectation)
     if too_short := _too_short(history, expectation):
         return Verdict(
             expectation=expectation, status=Status.INCONCLUSIVE, expected=finding.expected, got=too_short
@@ -144,9 +144,10 @@ def judge_expectation(history: History, expectation: Expectation) -> Verdict:
     )
 
 
-def _find(  # noqa: C901, PLR0911, PLR0912  one return per kind of expectation
+def evaluate_expectation(  # noqa: C901, PLR0911, PLR0912  one return per kind of expectation
     history: History, expectation: Expectation, slack_s: float = 0.0
 ) -> Finding:
+    """Compare the records with one expectation, without examining whether the run is reliable."""
     match expectation:
         case ExpectDelivery():
             return with_duplicates(evaluate_delivery(history, expectation), history, expectation)
@@ -225,9 +226,11 @@ def _load_behind_failure(history: History, expectation: Expectation, finding: Fi
     if finding.only_lost and (lost := losses(history, until_s, receivers)):
         return lost
     slack_s = longest_delay_s(history, until_s)
-    if slack_s and _find(history, relax_timing(expectation, slack_s), slack_s).status is not Status.FAILED:
+    if not slack_s:
+        return ""
+    if evaluate_expectation(history, relax_timing(expectation, slack_s), slack_s).status is not Status.FAILED:
         return scheduling_delay(slack_s)
-    if not slack_s or not finding.only_lost:
+    if not finding.only_lost:
         return ""
     return describe_queue_overflow(history, slack_s) or describe_token_timeout(history, expectation, slack_s)
 

@@ -84,7 +84,7 @@ def result_of(outcome: Outcome, *, skipped: bool = False) -> Result:
     name = plan.name
     state = _state(outcome, skipped=skipped)
     accepted = tuple(map(str, outcome.accepted))
-    reviewed = (*map(str, outcome.review.warnings), *accepted)
+    reviewed = (*outcome.review.outages, *map(str, outcome.review.warnings), *accepted)
     change = (outcome.review.change,) if outcome.review.change else ()
     notes = (*change, *collect_notes(outcome.verdicts, outcome.impairments, outcome.remarks), *reviewed)
     if state == _PASSED:

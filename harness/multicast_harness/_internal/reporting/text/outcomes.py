@@ -126,7 +126,7 @@ def run_warnings(outcome: Outcome) -> list[str]:
 
 def _review_lines(outcome: Outcome) -> list[str]:
     cause = [f"cause: {outcome.fault_cause}"] if outcome.fault_cause else []
-    return [*cause, *_change_lines(outcome.review), *run_warnings(outcome)]
+    return [*cause, *_change_lines(outcome.review), *outcome.review.outages, *run_warnings(outcome)]
 
 
 def _change_lines(review: Review) -> list[str]:
@@ -183,6 +183,7 @@ def data(outcome: Outcome) -> dict[str, Any]:
         "error": str(outcome.error) if outcome.error else None,
         **({"fault_cause": outcome.fault_cause} if outcome.fault_cause else {}),
         **({"change": list(outcome.review.differences)} if outcome.review.differences else {}),
+        **({"outages": list(outcome.review.outages)} if outcome.review.outages else {}),
         "impairments": outcome.impairments,
         "remarks": list(outcome.remarks),
         "retries": outcome.retries,

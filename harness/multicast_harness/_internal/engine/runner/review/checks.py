@@ -19,6 +19,7 @@ from multicast_harness._internal.scenario.model import VariantRole
 from ..outcome import Outcome
 from ..predict import Prediction, predict_or_interrupt
 from . import coverage
+from .avoidance import find_reduced_traffic, find_unnamed_removals
 from .conclusion import conclude
 from .continuation import Continuation, has_cluster
 from .controls import find_missing_fault, predict_controls, with_lab_controls
@@ -26,7 +27,8 @@ from .expiry import find_late_expiry, may_expire_later
 from .guessed_failures import find_guessed_failure
 from .lasting_harm import find_lasting_harms
 from .model import Review
-from .symptoms import find_reduced_traffic, find_remaining_symptoms, find_unnamed_removals
+from .outages import describe_outages
+from .symptoms import find_remaining_symptoms
 
 _MAX_PREVIEW_HOSTS = 100
 """The size of the largest network that is simulated for the sake of its warnings alone."""
@@ -50,6 +52,8 @@ def with_review(outcome: Outcome, records: Sequence[Record], variant: LoadedVari
         review = replace(review, controls=tuple(predict_controls(variant, outcome)))
         review = _compared_with_fault(review, variant, history)
         review = _with_lasting_harms(review, variant, history, continuation)
+        if variant.role is VariantRole.FIX:
+            review = replace(review, outages=describe_outages(history))
     except KeyboardInterrupt:
         return outcome.as_interrupted()
     return replace(outcome, review=review)

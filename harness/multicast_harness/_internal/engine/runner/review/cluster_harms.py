@@ -1,4 +1,4 @@
-"""Find the lasting harms to clusters that no expectation states.
+"""Find the lasting harms and the temporary outages of clusters that no expectation states.
 
 A split needs no separate kind: either some nodes lose their quorum, or it is a split brain.
 """
@@ -6,16 +6,19 @@ A split needs no separate kind: either some nodes lose their quorum, or it is a 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.verdicts.availability import Availability, gaps, merged
+from multicast_harness._internal.analysis.verdicts.availability import Availability, clipped, gaps, merged
+from multicast_harness._internal.analysis.verdicts.cluster_periods import periods_of_state
 from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster
 from multicast_harness._internal.analysis.verdicts.model import FencingState
+from multicast_harness._internal.plan.symptoms import states_cluster_harm
 from multicast_harness._internal.plan.types.model import ExpectCluster, Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from .clusters import cluster_checks, clusters_of, new_ring_s, reports_loss, states_split
 from .continuation import last_change_s
-from .harms import TOLERANCE_S, Harm, HarmKind, Onset, Period, find_onset, is_unplugged
+from .harms import TOLERANCE_S, Harm, HarmKind, Onset, Outage, Period, find_onset, is_unplugged
 
 
 def find_cluster_harms(plan: Plan, observed: History) -> Iterator[Harm]:
@@ -91,17 +94,61 @@ def _find_harms(observed: History, cluster: PlanCorosync) -> Iterator[Harm]:
     for node in running:
         if log.is_paused(node, last_s) or _is_disconnected(observed.plan, cluster, node):
             continue
-        inquorate = gaps(
-            availability.quorate(node), availability.last_start_s(node, last_s), availability.end_s
-        )
-        # A healthy cluster needs this long to form a ring.
-        normal_s = new_ring_s(cluster)
-        stalls = _longer_than(availability.pauses[node], normal_s)
-        # A stall often ends with a ring that has no quorum. The two periods are then one outage.
-        outages = _longer_than(merged([*stalls, *inquorate], availability.regular_s), normal_s)
-        if (onset := find_onset(outages, settled_s=settled_s, end_s=last_s)) is not None:
-            loses_quorum = any(until_s > onset.since_s + normal_s for _, until_s in inquorate)
-            yield harm(HarmKind.NO_QUORUM if loses_quorum else HarmKind.STALL, node, onset)
+        outages = _find_outages(availability, node, availability.last_start_s(node, last_s))
+        periods = [(outage.from_s, outage.until_s) for outage in outages]
+        if (onset := find_onset(periods, settled_s=settled_s, end_s=last_s)) is not None:
+            kinds = {outage.kind for outage in outages if outage.from_s >= onset.since_s}
+            yield harm(HarmKind.NO_QUORUM if HarmKind.NO_QUORUM in kinds else HarmKind.STALL, node, onset)
+
+
+def _find_outages(availability: Availability, node: str, since_s: float) -> list[Outage]:
+    """Return the periods from ``since_s`` on in which a running node stalls or has no quorum."""
+    quorate, inquorate = availability.quorate(node), []
+    for running in clipped(availability.running[node], since_s, availability.end_s):
+        inquorate += gaps(quorate, *running)
+    # A healthy cluster needs this long to form a ring.
+    normal_s = new_ring_s(availability.cluster)
+    stalls = _longer_than(availability.pauses[node], normal_s)
+    # A stall often ends with a ring that has no quorum. The two periods are then one outage.
+    outages, name = [], availability.cluster.name
+    for from_s, until_s in _longer_than(merged([*stalls, *inquorate], availability.regular_s), normal_s):
+        kind = HarmKind.NO_QUORUM if clipped(inquorate, from_s + normal_s, until_s) else HarmKind.STALL
+        outages.append(Outage(kind=kind, traffic=name, node=node, from_s=from_s, until_s=until_s))
+    return outages
+
+
+def find_cluster_outages(history: History) -> Iterator[Outage]:
+    """Yield the outages of running nodes that no expectation about their cluster covers."""
+    for cluster in clusters_of(history.plan):
+        availability, checks = Availability(history, cluster), cluster_checks(history.plan, cluster)
+        for node in cluster.hosts:
+            for outage in _find_outages(availability, node, 0.0):
+                if not any(outage.overlaps(_first_checked_s(check), check.at_s) for check in checks):
+                    yield outage
+
+
+def _first_checked_s(check: ExpectCluster) -> float:
+    return check.since_s if check.throughout or check.longest_pause_s is not None else check.at_s
+
+
+def find_recurrence(symptom: ExpectCluster, history: History) -> Period | None:
+    """Return a period outside the checks of a fix in which the rings and the quorum are those of its fault.
+
+    A fix may need time to end the outage that the fault expects, so only a later outage counts. A period that
+    persists at the end is a lasting harm.
+    """
+    (cluster,) = (cluster for cluster in clusters_of(history.plan) if cluster.number == symptom.tool)
+    checks = cluster_checks(history.plan, cluster)
+    state = replace(symptom.state_at(symptom.last_s), links_up=False, link_down=False, device_votes=None)
+    for from_s, until_s in periods_of_state(history, state):
+        if from_s <= symptom.last_s or until_s >= history.plan.duration_s:
+            continue
+        is_checked = any(_first_checked_s(check) < until_s and from_s <= check.at_s for check in checks)
+        # The same list of nodes is healthy while the timeline has stopped the other nodes.
+        is_harm = states_cluster_harm(state.state_at(from_s), history.plan)
+        if is_harm and until_s - from_s > new_ring_s(cluster) and not is_checked:
+            return from_s, until_s
+    return None
 
 
 def _longer_than(periods: list[Period], length_s: float) -> list[Period]:

@@ -9,7 +9,12 @@ from dataclasses import replace
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import ClusterFormed, ClusterLost, ToolRecord
 from multicast_harness._internal.analysis.observations.phrases import format_time
-from multicast_harness._internal.analysis.verdicts.availability import Availability, Pause
+from multicast_harness._internal.analysis.verdicts.availability import (
+    SETTLING_S,
+    Availability,
+    Pause,
+    clipped,
+)
 from multicast_harness._internal.analysis.verdicts.cluster_periods import first_difference_s
 from multicast_harness._internal.analysis.verdicts.clusters import expected_cluster
 from multicast_harness._internal.analysis.verdicts.fencing import assess_cluster, describe_pause
@@ -17,7 +22,8 @@ from multicast_harness._internal.analysis.verdicts.host_load import end_time_s
 from multicast_harness._internal.analysis.verdicts.model import FencingState
 from multicast_harness._internal.analysis.verdicts.outages import STALL_S
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.types.expected import INSTANT_S
+from multicast_harness._internal.plan.symptoms import has_minimum, requires_disturbance
+from multicast_harness._internal.plan.types.expected import INSTANT_S, Origin
 from multicast_harness._internal.plan.types.model import Action, ExpectCluster, ExpectReport, Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.plan.workloads.knet import link_timers
@@ -216,7 +222,7 @@ def accounts_for_pause(check: ExpectCluster, pause: Pause) -> bool:
 def reports_loss(plan: Plan, cluster: PlanCorosync, node: str) -> bool:
     """Return whether a ``reports`` expectation requires that a node loses messages or stops receiving."""
     for report in _reports(plan, cluster):
-        if node in report.hosts and (report.last_s is not None or _has_minimum(report.loss)):
+        if node in report.hosts and (report.last_s is not None or has_minimum(report.loss)):
             return True
     return False
 
@@ -240,34 +246,44 @@ def states_split(check: ExpectCluster, running: Collection[str]) -> bool:
 
 
 def find_split_brains(history: History) -> Iterator[Assumption]:
-    """Yield an assumption for each cluster whose expected quorum comes from separate rings."""
+    """Yield an assumption for each cluster in which separate rings have quorum at any time of the run."""
     for cluster in clusters_of(history.plan):
-        if (check := _find_unstated_split_brain(history, cluster)) is not None:
+        if (found := _find_unstated_split_brain(history, cluster)) is not None:
+            at_s, where = found
             reason = (
-                f"separate rings of {cluster.name} have quorum at {format_time(check.at_s)}, which is a "
+                f"separate rings of {cluster.name} have quorum at {format_time(at_s)}, which is a "
                 'split brain; add "ring: whole" to forbid this, or "ring: split" to expect it'
             )
             yield AssumptionCode.SPLIT_BRAIN.assumption(
-                file=str(check.where.file), line=check.where.line, reason=reason, traffic=cluster.name
+                file=str(where.file), line=where.line, reason=reason, traffic=cluster.name
             )
 
 
-def _find_unstated_split_brain(history: History, cluster: PlanCorosync) -> ExpectCluster | None:
-    """Return the first check of quorum in separate rings, unless an expectation states those rings."""
+def _find_unstated_split_brain(history: History, cluster: PlanCorosync) -> tuple[float, Origin] | None:
+    """Return a time of quorum in separate rings that no expectation states, and the nearest expectation."""
     log, checks = history.clusters, cluster_checks(history.plan, cluster)
 
-    def rings_at(check: ExpectCluster) -> list[tuple[str, ...]]:
-        return [log.members(cluster.number, node, check.last_s) for node in cluster.hosts]
+    def rings_at(at_s: float) -> list[tuple[str, ...]]:
+        return [log.members(cluster.number, node, at_s) for node in cluster.hosts]
 
-    stated = []
+    splits = []
     for check in checks:
         running = [node for node in cluster.hosts if log.is_running(node, check.last_s)]
         if states_split(check, running):
-            stated.append(rings_at(check))
+            splits.append(check)
+    stated = [rings_at(check.last_s) for check in splits]
     availability = Availability(history, cluster)
     for check in checks:
-        if check.quorate and availability.has_split_brain(check.last_s) and rings_at(check) not in stated:
-            return check
+        is_split_brain = check.quorate and availability.has_split_brain(check.last_s)
+        if is_split_brain and rings_at(check.last_s) not in stated:
+            return check.at_s, check.where
+    # Each node starts in a ring of its own. A split brain that persists at the end is a lasting harm.
+    formed_s = min(map(cluster.start_of, cluster.hosts)) + new_ring_s(cluster)
+    for from_s, until_s in clipped(availability.split_brains(), formed_s, availability.end_s):
+        is_stated = rings_at(from_s) in stated or any(from_s <= check.last_s < until_s for check in splits)
+        if until_s - from_s > SETTLING_S and until_s < availability.end_s and not is_stated:
+            nearby = checks or history.plan.expectations
+            return from_s, min(nearby, key=lambda check: abs(end_time_s(check) - from_s)).where
     return None
 
 
@@ -293,17 +309,6 @@ def find_unchecked_states(variant: LoadedVariant, history: History) -> Iterator[
                 traffic=written.cluster,
                 at=format_time(check.at_s),
             )
-
-
-def requires_disturbance(check: ExpectCluster) -> bool:
-    """Return whether an expectation requires an outage, and so evidently means only the final state."""
-    if check.fenced or check.whole is False:
-        return True
-    return _has_minimum(check.new_rings) or _has_minimum(check.longest_pause_s)
-
-
-def _has_minimum(bounds: tuple[float, float] | None) -> bool:
-    return bounds is not None and bounds[0] > 0
 
 
 def _first_unchecked_difference_s(history: History, check: ExpectCluster) -> float | None:

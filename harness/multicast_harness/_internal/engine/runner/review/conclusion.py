@@ -30,6 +30,7 @@ def conclude(outcome: Outcome) -> Outcome:
         "warnings": [asdict(warning) for warning in review.warnings],
         "fault": review.fault,
         "differences": review.differences,
+        "outages": review.outages,
     }
     for run in (outcome, outcome.other):
         if run is not None and run.folder is not None:
@@ -53,6 +54,7 @@ def with_stored_review(outcome: Outcome, folder: Path) -> Outcome:
             warnings=tuple(Problem(**{**item, "file": Path(item["file"])}) for item in data["warnings"]),
             fault=str(data.get("fault", "")),
             differences=tuple(map(str, data.get("differences", ()))),
+            outages=tuple(map(str, data.get("outages", ()))),
         )
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         problem = Problem(file=file, line=1, column=1, message=f"not a valid review: {error}")

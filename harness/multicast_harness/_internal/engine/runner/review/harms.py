@@ -59,6 +59,26 @@ class Harm:
     onset: Onset
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Outage:
+    """A period of harm to one receiver of a stream, or to one node of a cluster."""
+
+    kind: HarmKind
+    traffic: str
+    node: str
+    from_s: float
+    until_s: float
+
+    def overlaps(self, from_s: float, until_s: float) -> bool:
+        """Return whether a time or a time window reaches into the outage, and does not merely touch it."""
+        return from_s < self.until_s - TOLERANCE_S and self.from_s + TOLERANCE_S < until_s
+
+    def coincides_with(self, other: Outage) -> bool:
+        """Return whether two outages are the same harm to the same traffic, at overlapping times."""
+        is_same_harm = (self.kind, self.traffic) == (other.kind, other.traffic)
+        return is_same_harm and self.overlaps(other.from_s, other.until_s)
+
+
 def find_onset(outages: Sequence[Period], *, settled_s: float, end_s: float) -> Onset | None:
     """Return the onset of a lasting harm in a sorted list of outages, or None if they are transient.
 

@@ -28,6 +28,7 @@ from multicast_harness._internal.plan.types.model import (
     ExpectSilence,
     ExpectStop,
     Plan,
+    PlanStream,
     Subject,
 )
 from multicast_harness._internal.plan.types.outages import find_pauses, is_running
@@ -96,12 +97,16 @@ def _is_outside_claim(variant: LoadedVariant, plan: Plan, harm: Harm) -> bool:
     return True
 
 
+def describe_harm(kind: HarmKind, traffic: str, nodes: Iterable[str]) -> str:
+    """Return a clause such as "feed does not reach n2"."""
+    return _WORDING[kind][0].format(traffic=traffic, nodes=listed(nodes))
+
+
 def _report(variant: LoadedVariant, harms: list[Harm], duration_s: float, until_s: float) -> Assumption:
     """Return the assumption for the harms of one kind to one stream or cluster."""
     first = min(harms, key=lambda harm: harm.onset.since_s)
     nodes = sorted({harm.node for harm in harms})
-    problem, keys = _WORDING[first.kind]
-    problem = problem.format(traffic=first.traffic, nodes=listed(nodes))
+    problem, keys = describe_harm(first.kind, first.traffic, nodes), _WORDING[first.kind][1]
     period = f"from {format_time(first.onset.since_s)} on"
     if first.onset.recurs:
         period = f"in repeated periods {period}"
@@ -127,28 +132,34 @@ def _find_losses(plan: Plan, observed: History) -> Iterator[Harm]:
         if stream.cast is not Cast.MULTICAST or stream.stop_s + TOLERANCE_S < plan.duration_s:
             continue
         end_s = min(stream.stop_s, observed.plan.duration_s)
-        members = Subject(
-            streams=(stream.number,),
-            senders=stream.senders,
-            audience=Audience.MEMBERS,
-            names=(),
-            from_s=0.0,
-            until_s=end_s,
-        )
-        for pair in select(observed, members).pairs:
-            gaps = _find_gaps(pair)
+        for pair in member_pairs(observed, stream):
+            gaps = find_gaps(pair)
             # The last gap ends earlier if the member has left, or if one of the hosts has stopped.
             onset = find_onset(gaps, settled_s=settled_s, end_s=end_s - TOLERANCE_S - stream.period_s)
             if onset is None and pair.last_received() is None and gaps and gaps[-1][1] >= end_s:
                 onset = Onset(since_s=gaps[0][0])  # a short run in which nothing has arrived
             if onset is None or _is_absent(observed.plan, (pair.sender, pair.receiver)):
                 continue
-            covering = [item for item in plan.expectations if _covers(item, pair)]
+            covering = [item for item in plan.expectations if covers(getattr(item, "subject", None), pair)]
             if not any(states_loss(item, pair.sender, pair.receiver, onset, settled_s) for item in covering):
                 yield Harm(kind=HarmKind.LOSS, traffic=stream.name, node=pair.receiver, onset=onset)
 
 
-def _find_gaps(pair: Pair) -> list[Period]:
+def member_pairs(history: History, stream: PlanStream) -> tuple[Pair, ...]:
+    """Return the datagrams of a whole run from each sender of a stream to each member."""
+    members = Subject(
+        streams=(stream.number,),
+        senders=stream.senders,
+        audience=Audience.MEMBERS,
+        names=(),
+        from_s=0.0,
+        until_s=min(stream.stop_s, history.plan.duration_s),
+    )
+    return select(history, members).pairs
+
+
+def find_gaps(pair: Pair) -> list[Period]:
+    """Return the periods in which a receiver loses every datagram of a sender."""
     gaps = []
     for row, start, end in pair.parts:
         for match in _GAP.finditer(row, start, end):
@@ -164,8 +175,8 @@ def _is_absent(plan: Plan, hosts: Iterable[str]) -> bool:
     return any(is_unplugged(plan, host) or not is_running(pauses, host, plan.duration_s) for host in hosts)
 
 
-def _covers(expectation: Expectation, pair: Pair) -> bool:
-    subject: Subject | None = getattr(expectation, "subject", None)
+def covers(subject: Subject | None, pair: Pair) -> bool:
+    """Return whether the subject of an expectation includes a sender and a member."""
     if subject is None or pair.stream.number not in subject.streams or pair.sender not in subject.senders:
         return False
     return subject.audience is Audience.MEMBERS or pair.receiver in subject.names

@@ -59,11 +59,18 @@ class Review:
     fault: str = ""
     """For a fix, the name of the fault from which it has the ``differences``."""
     differences: tuple[str, ...] = ()
+    outages: tuple[str, ...] = ()
+    """For a fix, one line about each long outage that no expectation covers."""
 
     @property
     def change(self) -> str:
         """The differences of a fix from its fault on one line, or an empty string if there are none."""
         return f"change from {self.fault}: {'; '.join(self.differences)}" if self.differences else ""
+
+    @property
+    def summary(self) -> str:
+        """The change and the unchecked outages of a fix on one line."""
+        return "; ".join(filter(None, (self.change, *self.outages)))
 
     @property
     def proof(self) -> Control | None:

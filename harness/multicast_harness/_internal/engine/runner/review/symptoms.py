@@ -1,138 +1,100 @@
-"""Find the symptoms of a fault that its fix does not repair, but leaves unchecked or avoids."""
+"""Evaluate the expectations of a fault on the run of its fix, and report the symptoms that remain.
+
+Each expectation is evaluated for one host at a time, because a fix can repair some hosts and miss others.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
 from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.verdicts.judge import evaluate_expectation
+from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.analysis.verdicts.pairs import select
-from multicast_harness._internal.analysis.verdicts.phrases import listed
+from multicast_harness._internal.analysis.verdicts.phrases import format_time, listed
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.plan.control_scope import receiver_periods
-from multicast_harness._internal.plan.fix_difference import Difference, deleted_hosts
-from multicast_harness._internal.plan.replaced_values import is_editable
-from multicast_harness._internal.plan.traffic_changes import find_lost_participants, find_reductions
+from multicast_harness._internal.plan.symptoms import Part, find_symptoms, in_plan, split_by_host
 from multicast_harness._internal.plan.types.model import (
     Audience,
-    Cast,
-    ExpectDelivery,
-    ExpectStop,
+    Expectation,
+    ExpectCluster,
+    ExpectConnections,
+    ExpectLoad,
+    ExpectQueries,
     Plan,
-    PlanStream,
-    Subject,
 )
-from multicast_harness._internal.scenario.loader import LoadedVariant
 
-_Receiver = tuple[str, Cast, str]
-"""The name and the cast of a stream, and a host that receives it."""
+
+class _Finding(NamedTuple):
+    """A symptom on ``hosts``, with a phrase that states what the run of the fix shows."""
+
+    hosts: tuple[str, ...]
+    evidence: str
 
 
 def find_remaining_symptoms(fault: Plan, history: History) -> Iterator[Assumption]:
-    """Yield an assumption for each stream whose loss a fault expects, and that its fix leaves unchecked.
+    """Yield an assumption for each traffic entry in which a fix leaves a symptom of its fault unchecked.
 
-    ``history`` is the run of the fix. A receiver that gets the end of the stream there needs no check.
+    ``history`` is the run of the fix. A symptom needs no check if that run shows that it is gone.
     """
     plan = history.plan
-    checked = _checked_receivers(plan)
-    remaining: dict[str, list[str]] = {}
-    for name, cast, host in _failing_receivers(fault):
-        streams = [stream for stream in plan.streams if (stream.name, stream.cast) == (name, cast)]
-        if streams and (name, cast, host) not in checked and not _receives_end(history, streams, host):
-            remaining.setdefault(name, []).append(host)
-    for name, hosts in remaining.items():
+    checked = {part.key for item in plan.expectations for part in split_by_host(item, plan)}
+    remaining: dict[str, list[_Finding]] = {}
+    for part in find_symptoms(fault):
+        if finding := _examine(part, fault, history, is_checked=part.key in checked):
+            remaining.setdefault(part.name, []).append(finding)
+    for name, findings in remaining.items():
+        hosts = dict.fromkeys(host for finding in findings for host in finding.hosts)
         reason = (
-            f"the fault {fault.variant} expects {listed(hosts)} to lose {name}, but the fix {plan.variant} "
-            "neither repairs nor checks this; add an expectation that states the result there"
+            f"the fault {fault.variant} expects a symptom of {name} on {listed(hosts)}, and the fix "
+            f"{plan.variant} {findings[0].evidence}; add an expectation that states the result there"
         )
         yield AssumptionCode.REMAINING_SYMPTOM.assumption(
             file=str(plan.file), reason=reason, fix=plan.variant, traffic=name, nodes=" ".join(hosts)
         )
 
 
-def find_unnamed_removals(fix: str, fault: str, differences: Iterable[Difference]) -> Iterator[Assumption]:
-    """Yield an assumption for each value of a fix that discards a part of its fault without naming it."""
-    for difference in differences:
-        if difference.where is None:
-            continue
-        remedy = "repeat what should remain, or remove a key with null"
-        if is_editable(difference.path):
-            remedy = 'change single items with "add", "remove" or "replace"'
-        reason = (
-            f"the fix {fix} replaces {difference.key}, and so discards {difference.lost} from the fault "
-            f"{fault}; {remedy}"
-        )
-        yield AssumptionCode.UNNAMED_REMOVAL.assumption(
-            file=str(difference.where.file),
-            line=difference.where.line,
-            reason=reason,
-            fix=fix,
-            key=difference.key,
-            lost=difference.lost,
-        )
+def _examine(part: Part, fault: Plan, history: History, *, is_checked: bool) -> _Finding | None:
+    """Return the evidence that a symptom remains, or None if the fix has repaired or checked it."""
+    symptom = in_plan(part.expectation, fault, history.plan)
+    if symptom is None:
+        return None
+    if is_checked:
+        if not isinstance(symptom, ExpectCluster):
+            return None
+        from .cluster_harms import find_recurrence  # noqa: PLC0415  most plans have no cluster
+
+        if (period := find_recurrence(symptom, history)) is None:
+            return None
+        from_time, until_time = map(format_time, period)
+        return _Finding(part.hosts, f"has it from {from_time} to {until_time}, outside its checks")
+    status = _evaluate(symptom, history)
+    if status is Status.FAILED:
+        return None
+    evidence = "neither repairs nor checks it" if status is Status.PASSED else "does not check it"
+    return _Finding(part.hosts, evidence)
 
 
-def find_reduced_traffic(
-    variant: LoadedVariant, fix: Plan, fault: Plan, *, counts_hosts: bool
-) -> Iterator[Assumption]:
-    """Yield an assumption for each quantity that a fix lowers in the traffic with which it is checked."""
-    reductions = list(find_reductions(fix, fault))
-    if counts_hosts:
-        reductions += find_lost_participants(fix, fault, deleted_hosts(variant))
-    for item in reductions:
-        where = variant.where(("traffic", item.name), key=True)
-        reason = (
-            f"the fix {fix.variant} lowers the {item.quantity} of {item.name} from {item.in_fault:g} to "
-            f"{item.in_fix:g}, so it may only avoid the fault {fault.variant}; keep the traffic of the "
-            "fault, or accept this warning if your application will make the same change"
-        )
-        yield AssumptionCode.REDUCED_TRAFFIC.assumption(
-            file=str(where.file),
-            line=where.line,
-            reason=reason,
-            fix=fix.variant,
-            traffic=item.name,
-            quantity=item.quantity,
-            value=f"{item.in_fix:g}",
-        )
-
-
-def _failing_receivers(fault: Plan) -> list[_Receiver]:
-    """Return the members for which a fault expects a loss."""
-    failing: dict[_Receiver, None] = {}
-    for expectation in fault.expectations:
-        if not isinstance(expectation, ExpectDelivery | ExpectStop):
-            continue
-        if isinstance(expectation, ExpectDelivery) and expectation.loss_at_least == 0:
-            continue
-        subject = expectation.subject
-        stream = fault.stream(subject.streams[0])
-        members = receiver_periods(replace(subject, audience=Audience.MEMBERS), fault)
-        for host in receiver_periods(subject, fault):
-            if host in members and subject.senders != (host,):
-                failing[stream.name, stream.cast, host] = None
-    return list(failing)
-
-
-def _checked_receivers(plan: Plan) -> set[_Receiver]:
-    checked: set[_Receiver] = set()
-    for expectation in plan.expectations:
-        if (subject := getattr(expectation, "subject", None)) is not None:
-            stream = plan.stream(subject.streams[0])
-            checked.update((stream.name, stream.cast, host) for host in receiver_periods(subject, plan))
-    return checked
-
-
-def _receives_end(history: History, streams: list[PlanStream], host: str) -> bool:
-    """Return whether a host is a member that receives the last datagram of every sender."""
-    subject = Subject(
-        streams=tuple(stream.number for stream in streams),
-        senders=streams[0].senders,
-        audience=Audience.MEMBERS,
-        names=(),
-        from_s=0.0,
-        until_s=history.plan.duration_s,
-        only=(host,),
-    )
-    pairs = select(history, subject).pairs
-    return bool(pairs) and all(pair.last_received() == pair.last_evaluated() for pair in pairs)
+def _evaluate(symptom: Expectation, history: History) -> Status:
+    """Return PASSED if a run has a symptom, FAILED if it does not, and INCONCLUSIVE if it cannot tell."""
+    if isinstance(symptom, ExpectQueries):  # a host records its queries only for an expectation
+        return Status.INCONCLUSIVE
+    if isinstance(symptom, ExpectConnections):  # connections are probed only at certain times
+        (entry,) = (entry for entry in history.plan.connections if entry.name == symptom.name)
+        if symptom.at_s not in entry.times_s:
+            symptom = replace(symptom, at_s=max(entry.times_s, default=symptom.at_s))
+    elif isinstance(symptom, ExpectCluster) and symptom.at_s > history.plan.duration_s:
+        symptom = symptom.state_at(history.plan.duration_s)
+    status = evaluate_expectation(history, symptom).status
+    subject = getattr(symptom, "subject", None)
+    if status is Status.PASSED or subject is None or isinstance(symptom, ExpectLoad):
+        return status
+    # The fix may have only postponed a loss, so the end of the stream must arrive too.
+    whole_run = replace(subject, audience=Audience.MEMBERS, from_s=0.0, until_s=history.plan.duration_s)
+    pairs = select(history, whole_run).pairs
+    if not pairs:
+        return Status.INCONCLUSIVE
+    receives_end = all(pair.last_received() == pair.last_evaluated() for pair in pairs)
+    return Status.FAILED if receives_end else Status.PASSED
