@@ -116,6 +116,8 @@ def test_difference_contains_no_secret(change):
     assert "hunter2" not in str(difference)
 
 
+SWITCH_VLANS = ("network", "switches", "a", "vlans")
+TRUNK_VLANS = ("network", "switches", "a", "ports", "Te1", "vlans")
 LOST = {
     "other-rule": (RULES, "[a b c, d e f]", "[x y z]", ["a b c", "d e f"]),
     "only-rule-exchanged": (RULES, "[a b c]", "[x y z]", ["a b c"]),
@@ -130,6 +132,11 @@ LOST = {
         [{"between": ["b", "c"], "mtu": 1}],
     ),
     "vlans-omitted": (("network", "switches", "a", "vlans"), "{10: {}, 20: {}}", "{10: {}}", []),
+    "vlan-settings": (SWITCH_VLANS, "{10: {mtu: 1}}", "{10: {}, 20: {}}", [{"10": {"mtu": 1}}]),
+    "trunk-as-text": (TRUNK_VLANS, '"10,20-21"', '"50"', [10, 20, 21]),
+    "trunk-extended-as-text": (TRUNK_VLANS, "[10, 20]", '"10,20,50"', []),
+    "trunk-extended-by-a-range": (TRUNK_VLANS, "[10, 11]", "10-20", []),
+    "trunk-restricted": (TRUNK_VLANS, "all", "50", []),
     "rule-added": (RULES, "[a b c]", "[x y z, iptables a  b c]", []),
     "one-word-changed": (RULES, "[a b DROP]", "[a b ACCEPT]", []),
     "copied-and-edited": (RULES, "[a b c, d e f]", "[a b c, x y z]", []),

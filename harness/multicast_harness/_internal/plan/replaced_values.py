@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 from string import digits
 
+from ..scenario.sections.switch_ports import parse_vlan_ranges
 from ..scenario.source import Data, Mapping, Node, Scalar, Sequence, to_data
 
 KeyPath = tuple[str, ...]
@@ -47,11 +48,11 @@ def find_lost_parts(path: KeyPath, old: Node, new: Node) -> list[Node]:
     """Return the parts of ``old`` that the replacement ``new`` discards without naming them."""
     if to_data(new) in _EMPTY_VALUES or to_data(old) in _EMPTY_VALUES:
         return []
+    if path[-1] == "vlans" and path[0] == "network":
+        return _lost_vlans(old, new)
     if is_list(path, old):
         return _lost_items(split_items(old), split_items(new), is_editable=is_editable(path))
-    if isinstance(old, Scalar):
-        return []
-    if old_words := _words(old):
+    if isinstance(old, Sequence) and (old_words := _words(old)):
         # The hosts of the traffic are compared in the plan, where their names are resolved.
         return _lost_words(old_words, _words(new)) if path[0] == "network" else []
     if isinstance(old, Mapping):
@@ -59,11 +60,26 @@ def find_lost_parts(path: KeyPath, old: Node, new: Node) -> list[Node]:
     return []
 
 
+def _lost_vlans(old: Node, new: Node) -> list[Node]:
+    """Return the VLANs that a switch or a trunk loses. A list also discards the settings of every VLAN."""
+    if isinstance(old, Mapping) and any(to_data(settings) for _, settings in old.entries):
+        return [old]
+    return _lost_words(_vlan_ids(old), _vlan_ids(new))
+
+
+def _vlan_ids(value: Node) -> list[Scalar]:
+    """Return the VLANs of a switch, or each VLAN of a trunk's list in any notation."""
+    if isinstance(value, Mapping):
+        return [key for key, _ in value.entries]
+    ranges = parse_vlan_ranges(to_data(value))
+    numbers = (number for first, last in ranges for number in range(first, last + 1))
+    return [Scalar(value=number, text=str(number), where=value.where) for number in numbers]
+
+
 def _words(value: Node) -> list[Scalar]:
     """Return the names or numbers of which a value consists. The list is empty for any other value."""
-    if isinstance(value, Mapping):  # a list of VLANs has been expanded to a mapping without settings
-        has_settings = any(to_data(settings) != {} for _, settings in value.entries)
-        return [] if has_settings else [key for key, _ in value.entries]
+    if isinstance(value, Mapping):
+        return []
     items = value.items if isinstance(value, Sequence) else (value,)
     words = [item for item in items if isinstance(item, Scalar) and len(item.text.split()) == 1]
     return words if len(words) == len(items) else []
