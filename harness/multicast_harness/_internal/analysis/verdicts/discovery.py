@@ -7,6 +7,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import permutations
 
 from multicast_harness._internal.plan.types.model import Cast, ExpectFound
 from multicast_harness._internal.plan.workloads.discovery import PlanDiscovery
@@ -61,7 +62,7 @@ def evaluate_discovery(history: History, expectation: ExpectFound, slack_s: floa
         conclusion=f"Discovery does not find all expected peers {within} on {affected}."
         if missing
         else f"Discovery finds unexpected peers on {affected}.",
-        first=_lost(history, tool, missing[0]) if missing else None,
+        first=_lost(history, tool, missing[0]) if missing else _arrived(history, tool, wrong[0]),
         only_lost=len(missing) == len(wrong),
         receivers=frozenset(tool.hosts),
     )
@@ -118,6 +119,18 @@ def _describe_mismatches(wrong: tuple[_Mismatch, ...]) -> Iterator[str]:
         for failure in wrong:
             if failure.host == host and not math.isinf(failure.after_s):
                 yield f"{host} discovered {failure.peer} after {phrases.format_time(failure.after_s)}"
+
+
+def _arrived(history: History, tool: PlanDiscovery, unexpected: _Mismatch) -> Violation | None:
+    """Return the first request that reached one of two nodes that should not have found each other."""
+    stream = history.answers(tool.number, Cast.MULTICAST)
+    for sender, receiver in permutations((unexpected.peer, unexpected.host)):
+        counts = history.flow(tool.number, sender).heard.get(receiver, b"")
+        if stream is not None and any(counts):
+            number = next(number for number, count in enumerate(counts) if count)
+            pair = Pair(stream=stream, sender=sender, receiver=receiver, parts=(), judged=1)
+            return Violation(pair=pair, number=number, arrived=True, what="request arrived")
+    return None
 
 
 def _lost(history: History, tool: PlanDiscovery, missing: _Mismatch) -> Violation | None:

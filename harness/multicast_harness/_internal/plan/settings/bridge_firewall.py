@@ -9,7 +9,7 @@ as forwarded.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from ipaddress import IPv4Network
+from ipaddress import IPv4Network, IPv6Network
 from itertools import product
 
 from multicast_harness._internal.assumptions import AssumptionCode
@@ -39,10 +39,13 @@ _Chains = tuple[tuple[str, tuple[FilterRule, ...]], ...]
 
 
 def plan_bridge_firewalls(
-    switches: Sequence[PlanSwitch], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
+    switches: Sequence[PlanSwitch],
+    entries: Mapping[str, SwitchEntry],
+    errors: ErrorCollector,
+    sources: Sequence[IPv4Network | IPv6Network] = (),
 ) -> dict[str, list[SwitchFilter]]:
     """Return the packet filters for the bridges that have a ``forward_firewall`` setting, keyed by broadcast
-    domain.
+    domain. ``sources`` lists the addresses from which hosts can send, apart from the bridge's own subnet.
     """
     nodes = {_node_of(port) for switch in switches for port in switch.ports}
     firewalls: dict[str, _Firewall | None] = {}
@@ -54,7 +57,7 @@ def plan_bridge_firewalls(
         if switch.chassis not in firewalls:
             firewalls[switch.chassis] = _load(switch, entry, entry.written.forward_firewall, nodes, errors)
         if (firewall := firewalls[switch.chassis]) is not None:
-            found[switch.name] = list(firewall.filters(switch))
+            found[switch.name] = list(firewall.filters(switch, sources))
     return found
 
 
@@ -116,7 +119,9 @@ class _Firewall:
         self._chains: dict[BridgePath, _Chains] = {}
         self._assumed: set[str] = set()
 
-    def filters(self, switch: PlanSwitch) -> Iterator[SwitchFilter]:
+    def filters(
+        self, switch: PlanSwitch, senders: Sequence[IPv4Network | IPv6Network]
+    ) -> Iterator[SwitchFilter]:
         """Yield the packet filters that implement a Linux bridge's firewall in one broadcast domain."""
         groups: dict[tuple[bool, ...], list[Port]] = {}
         for port in switch.ports:
@@ -132,6 +137,7 @@ class _Firewall:
                 broadcast=subnet.broadcast_address,
                 ingress=sources[0].label,
                 egress=targets[0].label,
+                sources=(subnet, *senders),
             )
             for hook, rules in self._flatten(path):
                 exits = () if hook == "prerouting" else egress

@@ -4,23 +4,31 @@ Linux bridges.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from ipaddress import IPv4Network, IPv6Network
 
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.switches import Switch
 from ..resolve.names import ErrorCollector
-from ..types.devices import PlanSwitch
+from ..types.devices import PlanHost, PlanSwitch
 from ..types.filters import FilterKind, SwitchFilter
 from .switch_entry import SwitchEntry
 
+_LINK_LOCAL = IPv6Network("fe80::/64")
+
 
 def apply_port_filters(
-    switches: tuple[PlanSwitch, ...], entries: Mapping[str, SwitchEntry], errors: ErrorCollector
+    switches: tuple[PlanSwitch, ...],
+    entries: Mapping[str, SwitchEntry],
+    errors: ErrorCollector,
+    hosts: Sequence[PlanHost] = (),
+    subnet6: IPv6Network = _LINK_LOCAL,
 ) -> tuple[PlanSwitch, ...]:
     """Return copies of the planned broadcast domains with their packet filters added.
 
-    ``entries`` maps the name of each physical switch to its definition in the scenario file.
+    ``entries`` maps the name of each physical switch to its definition in the scenario file. ``hosts`` and
+    ``subnet6`` determine which NAT rules of a bridge can apply.
     """
     if not any(_has_filters(entry.written) for entry in entries.values()):
         return switches
@@ -31,7 +39,8 @@ def apply_port_filters(
 
     acls = AclPlanner(errors)
     private = plan_private_vlans(switches, entries, errors)
-    firewalls = plan_bridge_firewalls(switches, entries, errors)
+    addresses = [IPv4Network(host.address) for host in hosts]
+    firewalls = plan_bridge_firewalls(switches, entries, errors, (*addresses, subnet6, _LINK_LOCAL))
     filtered = []
     for switch in switches:
         entry = entries.get(switch.chassis)

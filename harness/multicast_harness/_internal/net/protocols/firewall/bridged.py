@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Address, IPv6Address
+from ipaddress import IPv4Address, IPv4Network, IPv6Address, IPv6Network
 
 from .conditions import (
     AnyOf,
@@ -64,12 +64,14 @@ class BridgePath:
     """A path through a Linux bridge, given by the names of the bridge, the ingress port and the egress port.
 
     An unknown name is an empty string. ``broadcast`` is the broadcast address of the bridged subnet.
+    ``sources`` lists the subnets and addresses from which hosts can send.
     """
 
     bridge: str
     broadcast: IPv4Address
     ingress: str = ""
     egress: str = ""
+    sources: tuple[IPv4Network | IPv6Network, ...] = ()
 
 
 def bridged_rules(ruleset: Ruleset) -> Iterator[FirewallRule]:
@@ -163,13 +165,22 @@ class Flattener:
             elif rule.unknown_action is _SKIPPED and rule.text not in resolver.never:
                 # Scenarios send no TCP, and Docker translates only the subnets of its own bridges.
                 is_tcp = not sets.difference(packets, matcher.where(Field.PROTOCOL, TCP))
-                if not is_tcp and not (
-                    translates and all(Field.SOURCE in part for part in sets.regions(packets))
-                ):
+                if not is_tcp and (not translates or self._covers_host(sets, packets)):
                     self.skipped[rule.text] = None
         while rules and not rules[-1].drops:
             rules.pop()
         return rules
+
+    def _covers_host(self, sets: PacketSets, packets: Packets) -> bool:
+        """Return whether a host of the network can be the source of some of the packets."""
+        sources = [(int(net[0]), int(net[-1])) for net in self._path.sources if net.version == sets.version]
+        for region in sets.regions(packets):
+            if Field.SOURCE not in region:
+                return True
+            for first, last in region[Field.SOURCE]:
+                if any(first <= highest and lowest <= last for lowest, highest in sources):
+                    return True
+        return False
 
     def _sample(self, version: int, protocol: int, base: Chain) -> PacketState:
         """Return a sample packet for evaluating firewall conditions that are the same for all bridged
