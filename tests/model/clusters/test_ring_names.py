@@ -80,12 +80,26 @@ def test_names_select_the_interfaces_of_the_link(tmp_path):
     assert not setting_assumptions(made)
 
 
-def test_installed_corosync_gets_the_address_that_its_own_node_resolves(tmp_path):
+@pytest.mark.parametrize(
+    ("lines", "address", "assumptions"),
+    [
+        (("10.1.0.1 n1", "127.0.1.1 n1"), "127.0.1.1", 0),
+        (("10.1.0.1 n1", "10.1.0.1 n1"), "10.1.0.1", 0),
+        (("10.1.0.1 n1", "192.168.5.1 n1"), "10.1.0.1", 1),
+    ],
+)
+def test_name_on_several_lines_prefers_loopback_or_has_an_assumption(tmp_path, lines, address, assumptions):
+    made = plan(tmp_path, *lines, "10.1.0.2 n2")
+    assert str(made.tools[0].resolved_names[0].address) == address
+    assert sum("several addresses" in item.reason for item in setting_assumptions(made)) == assumptions
+
+
+def test_installed_corosync_resolves_the_names_that_its_own_file_lists(tmp_path):
     made = plan(tmp_path, "10.1.0.1 n1", "10.1.0.9 n2")
-    assert ["10.1.0.9" in node_files(made, made.tools[0], node)[CONFIG_FILE] for node in ("n1", "n2")] == [
-        True,
-        False,
-    ]
+    own, other = (node_files(made, made.tools[0], node) for node in ("n1", "n2"))
+    assert "ring0_addr: n2\n" in own[CONFIG_FILE]
+    assert "10.1.0.9 n2" in own["/etc/hosts"]
+    assert "ring0_addr: 10.1.0.2\n" in other[CONFIG_FILE]
 
 
 @pytest.mark.parametrize("entry", ["10.1.0.9 n2", "# no entry", "fd00::2 n2"])

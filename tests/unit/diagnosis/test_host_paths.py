@@ -288,6 +288,12 @@ def test_a_fault_is_the_only_probable_cause_and_is_located(name):
     assert bool(causes[0].undo) == bool(command)
 
 
+def test_loopback_address_of_a_ring_name_counts_on_a_later_line():
+    *changes, _ = FAULTS["name"][3:]
+    causes, _ = diagnosed(*changes, paste("cat /etc/hosts\n192.0.2.7 n2\n127.0.1.1 n2"))
+    assert causes[0].key == "on-loopback"
+
+
 @pytest.mark.parametrize("name", HARMLESS)
 def test_harmless_state_raises_no_alarm(name):
     causes, scope = diagnosed(*HARMLESS[name])

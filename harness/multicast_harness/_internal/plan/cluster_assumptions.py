@@ -175,6 +175,7 @@ def cluster_assumptions(variant: LoadedVariant, plan: Plan, name: str) -> Iterat
     yield from (_unless_installed(assumption, tool) for assumption in _timeline_faults(plan, tool))
     yield from (_unless_installed(assumption, tool) for assumption in _interface_faults(plan, tool))
     yield from (_unless_installed(assumption, tool) for assumption in _wrong_names(common, tool))
+    yield from _ambiguous_names(common, tool)
     for host, source in nodes.items():
         yield from _transport(source, tool.on(host))
         if source.written.config is not None:
@@ -319,6 +320,17 @@ def _interface_faults(plan: Plan, tool: PlanCorosync) -> Iterator[Assumption]:
                 yield AssumptionCode.BUILT_IN_PROGRAM.assumption(
                     file=file, line=action.line, reason=reason, subject="other-address", node=node
                 )
+
+
+def _ambiguous_names(source: _Source, tool: PlanCorosync) -> Iterator[Assumption]:
+    """Yield an assumption for each name with several addresses. Even a lab may sort them differently."""
+    for found in tool.resolved_names:
+        if found.is_ambiguous:
+            reason = (
+                f"/etc/hosts of {found.host} has several addresses for {found.name}, and their order depends "
+                f"on the real host's addresses and routes; the model uses {found.address}; keep only one"
+            )
+            yield source.at_key("config", reason)
 
 
 def _wrong_names(source: _Source, tool: PlanCorosync) -> Iterator[Assumption]:

@@ -21,6 +21,8 @@ class HostsEntry(NamedTuple):
     name: str
     address: IPv4Address | IPv6Address
     line: int
+    alternatives: frozenset[IPv4Address | IPv6Address] = frozenset()
+    """The other addresses of the name that the resolver may prefer, depending on the routes of the host."""
 
 
 def parse_hosts(lines: Iterable[str]) -> Iterator[HostsEntry]:
@@ -36,11 +38,20 @@ def parse_hosts(lines: Iterable[str]) -> Iterator[HostsEntry]:
 
 
 def effective_entries(lines: Iterable[str]) -> dict[tuple[str, int], HostsEntry]:
-    """Return the first entry of /etc/hosts for each name and IP version, which programs use."""
-    entries: dict[tuple[str, int], HostsEntry] = {}
+    """Return the entry of /etc/hosts that programs use for each name and IP version.
+
+    With "multi on", as on Debian, glibc sorts all addresses of a name. A loopback address then comes first.
+    Otherwise, the first line is assumed, and the entry lists its ``alternatives``.
+    """
+    listed: dict[tuple[str, int], list[HostsEntry]] = {}
     for entry in parse_hosts(lines):
-        entries.setdefault((entry.name, entry.address.version), entry)
-    return entries
+        listed.setdefault((entry.name, entry.address.version), []).append(entry)
+    effective = {}
+    for key, entries in listed.items():
+        loopback = next((entry for entry in entries if entry.address.is_loopback), None)
+        others = frozenset(entry.address for entry in entries) - {entries[0].address}
+        effective[key] = loopback or entries[0]._replace(alternatives=others)
+    return effective
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)

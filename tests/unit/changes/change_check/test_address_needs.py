@@ -232,6 +232,22 @@ def test_every_member_must_resolve_a_new_ring_name(nodes, is_doubted):
 
 
 @pytest.mark.parametrize(
+    ("address", "status"), [("127.0.1.1", "failed"), ("192.0.2.7", "unverified"), ("10.51.50.11", "passed")]
+)
+def test_later_line_for_a_ring_name_is_not_ignored(address, status):
+    report = check_layout(
+        "two-links-catalyst",
+        append("pve1/etc/hosts", f"{address} ring-a\n"),
+        preparation=[
+            sub("corosync.conf", "10.51.50.11", "ring-a"),
+            append("pve*/etc/hosts", "10.51.50.11 ring-a\n"),
+        ],
+    )
+
+    assert report.status == status
+
+
+@pytest.mark.parametrize(
     ("loopback", "expected"), [("", {"own-token": "broken"}), ("-A INPUT -i lo -j ACCEPT\n", {})]
 )
 def test_firewall_must_pass_the_token_that_a_node_sends_to_itself(loopback, expected):

@@ -7,12 +7,13 @@ A node's own files replace the generated ones.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields
 
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
+from multicast_harness._internal.plan.workloads.corosync_fields import ResolvedName
 from multicast_harness._internal.plan.workloads.corosync_paths import CONFIG_FILE
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS
 from multicast_harness._internal.site.cluster import (
@@ -51,7 +52,8 @@ def node_files(plan: Plan, tool: PlanCorosync, host: str, at_s: float = 0.0) -> 
     else:
         links = (resolved_addresses(plan, tool, host, link) for link in tool.knet.links)
         server = address_of(plan.host(tool.qnetd_host), tool) if tool.qnetd_host else None
-        config = configuration(own, *links, server=server, has_key_file=True)
+        names = [found for found in tool.resolved_names if found.host == host]
+        config = configuration(own, *links, server=server, has_key_file=True, names=names)
     known = map(plan.host, (*tool.hosts, *tool.helpers))
     nodes = "".join(f"{address_of(node, tool)} {node.owner}\n" for node in known)
     return {
@@ -59,6 +61,7 @@ def node_files(plan: Plan, tool: PlanCorosync, host: str, at_s: float = 0.0) -> 
         _KEY_FILE: given.get(_KEY_FILE, _key(own)),
         _HOSTS_FILE: given.get(_HOSTS_FILE, f"127.0.0.1 localhost\n{nodes}"),
         "/etc/nsswitch.conf": _NAME_SERVICES,
+        "/etc/host.conf": "multi on\n",  # as on Debian, the resolver returns every address of a name
     }
 
 
@@ -77,15 +80,18 @@ def configuration(
     *other_links: tuple[Address, ...],
     server: Address | None = None,
     has_key_file: bool = False,
+    names: Iterable[ResolvedName] = (),
 ) -> str:
     """Return the contents of corosync.conf for a node with the settings in ``tool``.
 
     ``addresses`` holds the address of each node on the first link, and ``other_links`` does the same for the
     remaining links. ``server`` is the address of qnetd. The result contains the key unless ``has_key_file``
-    is true.
+    is true. The ``names`` replace their addresses in the node list, so that corosync resolves them itself.
     """
     settings = _totem(tool) | _quorum(tool) | dict(_verbatim(tool)) | _FIXED
     settings |= _addresses(tool, (addresses, *other_links))
+    for found in names:
+        settings[f"nodelist.node.{tool.hosts.index(found.node)}.ring{found.link}_addr"] = found.name
     if server is not None and tool.quorum.device is not None:
         settings |= {"quorum.device.net.host": server, "quorum.device.net.tls": "off"}
     if (

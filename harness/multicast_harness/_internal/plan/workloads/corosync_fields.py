@@ -56,6 +56,8 @@ class ResolvedName:
     name: str
     address: Address
     planned: Address
+    is_ambiguous: bool = optional(False)
+    """Whether the file has further addresses for the name, which the resolver may prefer."""
 
     def __str__(self) -> str:
         """Describe a wrong address, as a clause whose subject is ``host``."""

@@ -58,9 +58,14 @@ def resolve_ring_names(
                 planned = interface.address if cluster.version == 4 else interface.address6
                 found = [resolver[name, version] for version in (4, 6) if (name, version) in resolver]
                 if planned is not None and [item.address.version for item in found] == [cluster.version]:
-                    address = found[0].address
                     yield ResolvedName(
-                        host=host, node=node, link=number, name=name, address=address, planned=planned
+                        host=host,
+                        node=node,
+                        link=number,
+                        name=name,
+                        address=found[0].address,
+                        planned=planned,
+                        is_ambiguous=bool(found[0].alternatives),
                     )
                 elif host not in dict(cluster.file_ids):
                     problem = "has addresses of another IP version" if found else "has no entry"

@@ -50,7 +50,8 @@ def _compare_files(
     findings: dict[tuple[str, int], Unverified] = {}
     additions: dict[tuple[str, int], Unverified] = {}
     for key, entry in after.items():
-        if key in before and before[key].address == entry.address:
+        known = before.get(key)
+        if known is not None and known.address == entry.address and entry.alternatives <= known.alternatives:
             continue
         place = new.name, entry.line
         if node := _node_with_name(entry.name, site):

@@ -24,6 +24,7 @@ from multicast_harness._internal.facts.hosts import (
     RoutingRule,
 )
 from multicast_harness._internal.facts.traffic import NameAddress
+from multicast_harness._internal.site.host_files import effective_entries
 from multicast_harness._internal.site.hosts import HostNetwork
 
 _F = TypeVar("_F")
@@ -90,8 +91,12 @@ class HostFacts(HostNetwork[Interface]):
 
     @cached_property
     def names(self) -> dict[str, NameAddress]:
-        """Maps each host name to the first address entry for that name."""
-        return {entry.name: entry for entry in reversed(self.all(NameAddress))}
+        """Maps each host name to the entry that the resolver prefers, among those of its first IP version."""
+        facts = self.all(NameAddress)
+        preferred: dict[str, NameAddress] = {}
+        for entry in effective_entries(f"{fact.address} {fact.name}" for fact in facts).values():
+            preferred.setdefault(entry.name, facts[entry.line - 1])
+        return {fact.name: preferred.get(fact.name.lower(), fact) for fact in facts}
 
     @cached_property
     def addressed(self) -> frozenset[str]:
