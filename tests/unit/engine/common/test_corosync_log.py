@@ -95,6 +95,16 @@ def test_failed_start_is_reported_with_the_last_message_before_the_exit():
     assert events[-1] == StartFailed(message="parse error in config: No multicast port specified")
 
 
+def test_quorum_before_the_first_ring_comes_from_the_log():
+    lines = CorosyncLines(replace(RING, expected_votes=1))
+    quorate = "notice  [QUORUM] This node is within the primary component and will provide service."
+    lines.feed(f"application: host {RING.hosts[2]} id=3")
+
+    assert list(lines.feed(quorate)) == [QuorumChanged(quorate=True, votes=2, expected_votes=1)]
+    lines.feed("notice  [TOTEM ] A new membership (3.5) was formed. Members joined: 3")
+    assert list(lines.feed(quorate)) == []
+
+
 def test_log_is_parsed_into_ring_quorum_link_and_message_events():
     lines = CorosyncLines(replace(RING, configured_ids=(7, 3, 12)))
     events = [event for line in LOG.splitlines() for event in lines.feed(line)]

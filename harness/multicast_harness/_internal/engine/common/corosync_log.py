@@ -152,6 +152,7 @@ class CorosyncLines:
     """Parses the output of one node."""
 
     def __init__(self, tool: PlanCorosync) -> None:
+        self._tool = tool
         self._ids = tool.installed_ids
         self._hosts = tool.hosts_by_id
         """The host that has each node ID. A duplicate ID stands for this host, or else for the first host."""
@@ -180,6 +181,7 @@ class CorosyncLines:
         if events := self._parse_reload(line):
             return events
         event = self._parse_status(line) or self._parse_link(line) or self._parse_log(line)
+        event = event or self._parse_initial_quorum(line)
         return self._application.feed(line) if event is None else (event,)
 
     def close(self) -> Iterable[ProbeEvent]:
@@ -267,6 +269,18 @@ class CorosyncLines:
         if self._group is not None and messages.INTERFACE_UP.search(line):
             return JoinRequest(group=self._group)
         return self._parse_loss(line)
+
+    def _parse_initial_quorum(self, line: str) -> QuorumChanged | None:
+        """Parse the quorum that a node's own votes give it before its first ring.
+
+        The script cannot report this, because corosync accepts no client until a ring has synchronised.
+        """
+        if self._members or not messages.QUORUM_GAINED.search(line):
+            return None
+        host = self._hosts.get(self._own_id or 0, self._tool.hosts[0])
+        own = self._tool.on(host)
+        votes = dict(zip(own.hosts, own.votes, strict=True))[host]
+        return QuorumChanged(quorate=True, votes=votes, expected_votes=own.expected_votes)
 
     def _parse_loss(self, line: str) -> RingLost | None:
         why = next((why for pattern, why in _LOST.items() if pattern.search(line)), None)
