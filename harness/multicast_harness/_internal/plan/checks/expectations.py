@@ -480,7 +480,8 @@ class Expectations:
         before = len(self._errors)
         place = (*loc, "senders")
         senders = self._names.who(written.senders, place, self._errors, everyone=everyone)
-        outsiders = [sender for sender in senders if sender not in everyone]
+        known = frozenset(everyone)
+        outsiders = [sender for sender in senders if sender not in known]
         if outsiders:
             self._errors.add(place, f"{judged[0].name} is not sent by {', '.join(outsiders)}")
         elif not senders and everyone and len(self._errors) == before:

@@ -6,8 +6,10 @@ refers to all three nodes.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from string import digits
 from typing import NamedTuple
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
@@ -42,6 +44,7 @@ class ErrorCollector:
         self._variant = variant
         self._found: list[Problem] = []
         self._count = 0
+        self._faulty_nodes: set[str] = set()
         self._lines: dict[Loc, str] = {}
         self.assumptions: list[Assumption] = []
         self.directory = variant.file.parent
@@ -60,6 +63,8 @@ class ErrorCollector:
         ``certain`` is true or that the section containing ``loc`` is unaffected.
         """
         self._count += 1
+        if loc[:2] == ("network", "nodes"):
+            self._faulty_nodes.update(map(str, loc[2:3]))
         if certain or not self._may_be_secondary(loc):
             self._found.append(self._variant.where(loc, key=key).problem(message))
 
@@ -105,10 +110,17 @@ class ErrorCollector:
     def add_unknown(self, loc: Loc, kind: str, name: str, known: Iterable[str]) -> None:
         """Add an error for an unknown name, suggesting the closest known name."""
         self._count += 1
+        node, *interface = re.split("[.:]", name)
+        if interface and self.may_lack_interfaces(node):
+            return
         doubts = self._variant.doubts
         made_as = kind if kind in {"stream", "step", "image"} else "device"
         if doubts is None or not doubts.affects_name(made_as, name):
             self._found.append(self._variant.where(loc).problem(_unknown(kind, name, known)))
+
+    def may_lack_interfaces(self, node: str) -> bool:
+        """Return whether the entry of a node or its group has an error, which can omit its interfaces."""
+        return not self._faulty_nodes.isdisjoint({node, node.rstrip(digits)})
 
     def _may_be_secondary(self, loc: Loc) -> bool:
         """Return whether an error at ``loc`` may be a side effect of removing invalid scenario entries."""
@@ -274,6 +286,8 @@ def read_names(network: Network, errors: ErrorCollector) -> Names:
     for section, devices in (("switches", network.switches), ("bridges", network.bridges)):
         for name, entry in devices.items():
             made = expand(section, name, entry.count)
+            if not vlans.keys().isdisjoint(made):  # the VLANs of two entries cannot be planned as one switch
+                errors.raise_all()
             levels.append(made)
             if entry.vlans:
                 vlans.update(dict.fromkeys(made, tuple(entry.vlans)))

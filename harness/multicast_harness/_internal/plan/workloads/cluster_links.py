@@ -151,6 +151,8 @@ def _named_interfaces(
     ends = []
     for host in hosts:
         own = interfaces.get(owners.get(host, host), {})
+        if name not in own and use.errors.may_lack_interfaces(owners.get(host, host)):
+            return ()
         if name not in own:
             use.mistake(
                 ("links", number),

@@ -156,10 +156,13 @@ def read_embedded_config(
             use.mistake(place, f"line {problem.line} of the cluster configuration: {problem.message}")
         return None
     if found.nodes and len(found.nodes) != len(hosts):
+        remedy = "add the other nodes to the configuration, or remove them from this entry"
+        if len(found.nodes) > len(hosts):
+            remedy = 'add each absent node to this entry, and give it a "stop_corosync" step at 0s'
         use.mistake(
             place,
             f"the cluster configuration lists {len(found.nodes)} nodes, but the scenario runs corosync on "
-            f"{len(hosts)}",
+            f"{len(hosts)}; {remedy}",
         )
     return found
 

@@ -227,7 +227,7 @@ class SwitchSettings(SnoopingSettings):
     elsewhere: ClassVar[Mapping[str, str]] = {
         "mld_querier": 'for a switch, use "mld: {querier: on}"',
         "mld_snooping": 'use "mld: {snooping: on}" instead',
-        "host": "this setting belongs on a node, not on a switch",
+        "host": 'this setting belongs on a node, or under "forward_firewall" to name the host of a bridge',
         "firewall": "this setting belongs on a node, not on a switch",
         "impair": "set impairments on the affected node or link instead",
         "port_mtu": "set it on the node or router that is connected to the port",
