@@ -108,6 +108,7 @@ blamed:
   knet-other-cipher: [n3, cipher|encrypt]
   knet-slow-failover: [ping.timeout]
   moving-to-unicast: [n4, transport]
+  unicast-node-limit: [queue, 2Mbit/s]
   address-lost-with-the-carrier: [n3, address]
   paused-node: [n3, paused]
   ttl-over-a-router: [r1, TTL]

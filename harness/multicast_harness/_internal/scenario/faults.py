@@ -94,6 +94,13 @@ class CatalogueEntry:
         """Return the strings under a key whose value is a string or a list of strings."""
         return _texts(self.tree.get(key))
 
+    def variant_texts(self) -> Iterator[str]:
+        """Yield the name and the description of each variant."""
+        variants = self.tree.get("variants")
+        for name, variant in variants.entries if isinstance(variants, Mapping) else ():
+            yield name.text
+            yield from _texts(variant.get("about") if isinstance(variant, Mapping) else None)
+
     @property
     def cause(self) -> str:
         """The heading of the fault catalogue section that lists this scenario file."""

@@ -39,6 +39,18 @@ def test_list_names_every_scenario_under_each_of_its_symptoms(mcast):
     assert len({name for _, name in listed}) == len(files([BUNDLED]))
 
 
+@pytest.mark.parametrize(
+    ("word", "name"),
+    [
+        ("cpg_send_message", "firewall"),
+        ("one-node-forgotten", "moving-to-unicast"),
+        ("mrouter", "cisco-catalyst"),
+    ],
+)
+def test_search_covers_sources_and_variants(mcast, word, name):
+    assert name in {entry["name"] for entry in json.loads(mcast("examples", "--json", word).out)}
+
+
 def test_each_word_narrows_the_list_regardless_of_case(mcast):
     def names(*words):
         return {entry["name"] for entry in json.loads(mcast("examples", "--json", *words).out)}

@@ -25,8 +25,8 @@ from ..shared.bundled import MODELINE_PREFIX, modeline
 
 _HELP = """List the bundled scenarios by symptom, or copy one to run and edit it.
 
-With WORDs, the command lists only the scenarios whose name, category, title, symptoms or description contain
-every word, and adds their titles.
+With WORDs, the command lists only the scenarios whose name, category, title, symptoms, description, sources
+or variants contain every word, and adds their titles.
 
 --copy creates the folder NAME, with the scenario, its topology and any configuration files that it was
 imported from. Each variant of the copy is a test for pytest. The command never overwrites a file.
@@ -100,7 +100,9 @@ def _list(entries: Sequence[CatalogueEntry], words: Sequence[str], wants_json: b
 
 
 def _searched_text(entry: CatalogueEntry) -> str:
-    parts = (entry.path.as_posix(), entry.cause, entry.title, *entry.texts("symptom"), *entry.texts("about"))
+    parts = [entry.path.as_posix(), entry.cause, entry.title, *entry.variant_texts()]
+    for key in ("symptom", "about", "source"):
+        parts += entry.texts(key)
     return " ".join(parts).casefold()
 
 
