@@ -44,6 +44,8 @@ class PrivateMounts:
         self._etc_device: int | None = None
         self._used_folders: set[Path] = set()
         """The folders that have been created or given a file. They no longer start empty."""
+        self._unreadable_folders: set[Path] = set()
+        """The folders of the host that have been replaced because the lab's user may not read them."""
         self._run_folders: list[PackageFolder] = []
 
     def enter_image(self, root: Path, shared: Iterable[Path], system: image_root.BootedSystem | None) -> None:
@@ -172,6 +174,9 @@ class PrivateMounts:
         self._used_folders.add(file.parent)
         if not file.exists():
             self._create_directory(file.parent)
+            for folder in self._unreadable_folders.intersection(file.parents):
+                file.touch()  # its real owner is unknown, and the folder's owner must be able to write it
+                _set_attributes(file, 0o644, folder.stat().st_uid, folder.stat().st_gid)
         elif not self._is_private(file):
             self._make_private(file)
         file.write_bytes(content)
@@ -219,9 +224,7 @@ class PrivateMounts:
             except PermissionError:
                 if folder == file.parent or not os.access(folder, os.X_OK):
                     self._cover(folder, ())
-                    file.parent.mkdir(parents=True, exist_ok=True)
-                    file.touch()  # its real owner is unknown, and the folder's owner must be able to write it
-                    _set_attributes(file, 0o644, folder.stat().st_uid, folder.stat().st_gid)
+                    self._unreadable_folders.add(folder)
                     return
 
     def _has_host_files(self, directory: Path) -> bool:
