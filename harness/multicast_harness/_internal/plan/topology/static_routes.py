@@ -59,7 +59,11 @@ class StaticRoutes:
         self._next_hops = NextHops(plan.hosts, plan.links_after(0))
         self._routers = [host for host in plan.hosts if host.forwards]
         # A router's interface decides where a subnet is, even if one of its nodes is connected elsewhere.
-        self._targets = sorted(plan.hosts, key=lambda host: not host.forwards)
+        targets: dict[tuple[IPv4Network | IPv4Address, str], PlanHost] = {}
+        for host in sorted(plan.hosts, key=lambda host: not host.forwards):
+            targets.setdefault((host.subnet or host.address, host.switch), host)
+        self._targets = list(targets.values())
+        self._all_have_subnets = all(host.prefix_length for host in plan.hosts)
         self._connected = {
             host.name: IPv4Network(
                 (host.address, configured_prefix_length(host, plan, is_plain=True)), strict=False
@@ -131,6 +135,9 @@ class StaticRoutes:
 
     def _ipv4_neighbours(self, host: PlanHost) -> Iterator[IPv4Address]:
         """Yield the addresses on an interface's link that neither its subnet nor its default route covers."""
+        has_subnet = self._has_subnet(host)
+        if has_subnet and self._all_have_subnets:
+            return
         default = self._default_route(host)
         planned = self._routes.of(host.owner)
         if not planned and (default is None or default.gateway is None):
@@ -141,8 +148,7 @@ class StaticRoutes:
             if self._routes.interface(host, target.address) != host.name:
                 continue
             neighbour = target if host.forwards else self._next_hops.neighbour(host, target)
-            has_subnets = self._has_subnet(host) and neighbour.prefix_length
-            if has_subnets or not self._routes.is_same_network(host, neighbour):
+            if (has_subnet and neighbour.prefix_length) or not self._routes.is_same_network(host, neighbour):
                 continue
             if neighbour is target or (default is not None and default.gateway == ABSENT_GATEWAY):
                 yield target.address
