@@ -89,7 +89,7 @@ def test_stall_is_inconclusive_and_the_search_continues(scenario, caught):
         labs.append(lab)
         nemesis.run()
         if len(labs) == 2:
-            lab._session._connection.exchange = stall
+            lab._session.connection.exchange = stall
         with suppress(*caught):
             lab.sleep(1)
 

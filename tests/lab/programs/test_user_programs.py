@@ -211,7 +211,7 @@ def test_the_watchdog_names_a_program_that_stalls_virtual_time(opened):
         lab.nodes["n1"].start("sleep", "100")
         lab.nodes["n2"].start("sh", "-c", "sleep 1; while :; do :; done")
         lab.sleep(0.5)
-        lab._session._connection._job._watchdog._limit_s = 2  # only now, because a busy host starts slowly
+        lab._session.connection._job._watchdog._limit_s = 2  # only now, because a busy host starts slowly
         with pytest.raises(LabFailure, match="sh on n2 stalled virtual time"):
             lab.sleep(5)
 
