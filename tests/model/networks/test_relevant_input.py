@@ -20,10 +20,9 @@ def test_masquerade_rule_is_an_assumption_if_it_covers_a_guest(tmp_path, source,
         scenario: A bridge with a NAT rule
         duration: 5s
         network:
-          subnet: 10.42.0.0/24
           bridges:
             br0: {{forward_firewall: {{iptables: ["-t nat -A POSTROUTING -s {source} -j MASQUERADE"]}}}}
-          nodes: {{vm: {{count: 2, on: br0}}}}
+          nodes: {{vm: {{count: 2, on: br0, address: 10.42.0.1/24}}}}
         traffic: {{feed: {{group: 239.1.2.3}}}}
         expect: [{{deliver: feed, result: all}}]
     """

@@ -55,10 +55,16 @@ def with_linux(host: PlanHost, written: Nodes | Router, loc: Loc, errors: ErrorC
         if getattr(written, key, None):
             message = f'"{key}" has no effect with "managed: off"; use a command under "linux" instead'
             errors.add((*loc[:3], key), message, key=True)
-    is_planned = isinstance(written, Router) or written.bond is not None
-    if written.tagged and is_planned and not written.linux.managed:
-        message = '"tagged" has no effect with "managed: off"; use a command under "linux" instead'
-        errors.add((*loc, "tagged"), message, key=True)
+    if written.tagged and not written.linux.managed:
+        if isinstance(written, Router):
+            message = (
+                'a router cannot create its own VLAN devices on a trunk; remove "managed: off", or list the '
+                'host under "nodes"'
+            )
+            errors.add((*loc, "tagged"), message, key=True)
+        elif written.bond is not None:
+            message = '"tagged" has no effect with "managed: off"; use a command under "linux" instead'
+            errors.add((*loc, "tagged"), message, key=True)
     if isinstance(written, Nodes) and written.init is not None:
         from .boot_files import plan_init  # noqa: PLC0415  most nodes do not boot
 

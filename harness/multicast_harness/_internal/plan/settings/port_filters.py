@@ -22,8 +22,8 @@ def apply_port_filters(
     switches: tuple[PlanSwitch, ...],
     entries: Mapping[str, SwitchEntry],
     errors: ErrorCollector,
-    hosts: Sequence[PlanHost] = (),
-    subnet6: IPv6Network = _LINK_LOCAL,
+    hosts: Sequence[PlanHost],
+    subnet6: IPv6Network,
 ) -> tuple[PlanSwitch, ...]:
     """Return copies of the planned broadcast domains with their packet filters added.
 

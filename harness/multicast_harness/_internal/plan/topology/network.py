@@ -159,7 +159,8 @@ def plan_network(
         for device, written in devices.switches
         for name in (chassis_of(device.name),)
     }
-    refined = apply_port_filters(apply_shared_queriers(tuple(planned), entries, errors), entries, errors)
+    shared = apply_shared_queriers(tuple(planned), entries, errors)
+    refined = apply_port_filters(shared, entries, errors, hosts, network.subnet6)
     aggregates = tuple(_aggregates(devices, hosts, links) if model is None else wiring.aggregates)
     tree_ports = set() if settings is None else {link.b for link, _ in links} - settings.host_links
     return PlannedNetwork(
