@@ -46,6 +46,13 @@ def test_a_scenario_from_data_is_predicted_and_explained():
     assert mcast.explain(faulty, "n1", "n2", at="6m").stopped_at.device == "sw1"
 
 
+def test_error_in_python_data_names_its_keys():
+    timeline = [{"at": "1s", "power_off": "sw1"}, {"at": "soon", "power_on": "sw1"}]
+    with pytest.raises(mcast.ScenarioError) as raised:
+        mcast.scenario_from_data({"network": DATA["network"], "timeline": timeline})
+    assert raised.value.problems[0].message.endswith("(near data['timeline'][1]['at'])")
+
+
 def test_a_run_folder_is_explained(tmp_path):
     path = tmp_path / "kept.scenario.yaml"
     mcast.scenario_from_data(DATA, variant="querier", path=path)

@@ -19,12 +19,12 @@ from ..engine.runner.events import Listener, ignore
 from ..engine.runner.folder import DEFAULT_PARENT
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.predict import Prediction
-from ..errors import ArgumentError, ScenarioError, write_error
+from ..errors import ArgumentError, Problem, ScenarioError, write_error
 from ..files import write_atomically
 from ..plan.build import build
 from ..plan.types.model import Plan
 from ..scenario.loader import SUFFIX, LoadedVariant, load
-from ..scenario.source import closest
+from ..scenario.source import closest, parse, path_at
 from ..scenario.variant_path import split
 
 FilePath = str | os.PathLike[str]
@@ -64,9 +64,21 @@ def scenario_from_data(
     import yaml  # noqa: PLC0415  needed only for Python data
 
     complete = {"scenario": "A scenario built in Python", "source": "Python data", **data}
-    return store_scenario(
-        yaml.safe_dump(_plain(complete, "data"), sort_keys=False, allow_unicode=True), variant, path
-    )
+    text = yaml.safe_dump(_plain(complete, "data"), sort_keys=False, allow_unicode=True)
+    try:
+        return store_scenario(text, variant, path)
+    except ScenarioError as error:
+        if path is not None:
+            raise
+        raise ScenarioError(tuple(_with_key_path(problem, text) for problem in error.problems)) from None
+
+
+def _with_key_path(problem: Problem, text: str) -> Problem:
+    """Add the place in the caller's data to an error in the temporary file, which the caller cannot read."""
+    if not problem.file.is_relative_to(_temporary_folder().name):
+        return problem
+    keys = "".join(f"[{key!r}]" for key in path_at(parse(text, problem.file), problem.line))
+    return replace(problem, message=f"{problem.message} (near data{keys})")
 
 
 def store_scenario(text: str, variant: str | None, path: FilePath | None) -> LoadedVariant:

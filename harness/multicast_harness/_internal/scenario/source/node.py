@@ -106,6 +106,19 @@ def path_of(node: Node, loc: AnySequence[str | int]) -> tuple[str | int, ...]:
     return _deepest(node, node.where, loc, 0, wants_key=False).path
 
 
+def path_at(node: Node, line: int) -> tuple[str | int, ...]:
+    """Return the keys and indexes of the innermost entry that contains a line of a file in block style."""
+    children: list[tuple[str | int, FilePosition, Node]] = []
+    if isinstance(node, Mapping):
+        children = [(key.text, key.where, value) for key, value in node.entries]
+    elif isinstance(node, Sequence):
+        children = [(index, item.where, item) for index, item in enumerate(node.items)]
+    for name, start, child in reversed(children):
+        if start.line <= line:
+            return (name, *path_at(child, line))
+    return ()
+
+
 def without(node: Node, path: AnySequence[str | int]) -> Node:
     """Return a copy of the tree with the entry at ``path`` removed.
 
