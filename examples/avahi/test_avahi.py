@@ -4,18 +4,13 @@ import pytest
 
 pytestmark = [
     pytest.mark.needs("avahi-daemon", "avahi-browse", "dbus-daemon"),
-    # avahi-daemon gives its runtime directory to the avahi user, which a rootless netns lab does not have.
+    # Avahi and the system bus switch to their own users, which a rootless netns lab does not have.
     pytest.mark.mcast_lab("two-subnets.scenario.yaml", backend="virtual"),
 ]
 
-BUS = "unix:path=/run/bus"
-BUS_ENV = {"DBUS_SYSTEM_BUS_ADDRESS": BUS}
-CONFIG = """
-[server]
-use-ipv6=no
-enable-dbus={dbus}
+REFLECTOR = """
 [reflector]
-enable-reflector={reflector}
+enable-reflector=yes
 """
 PRINTER = """<?xml version="1.0"?>
 <service-group>
@@ -25,25 +20,24 @@ PRINTER = """<?xml version="1.0"?>
 """
 
 
-def start_avahi(host, *, dbus="no", reflector="no", services=None):
-    files = {"/run/avahi.conf": CONFIG.format(dbus=dbus, reflector=reflector), **(services or {})}
-    options = ("--file=/run/avahi.conf", "--no-drop-root", "--no-chroot", "--no-rlimits")
-    daemon = host.start("avahi-daemon", *options, env=BUS_ENV, files=files, private=["/etc/avahi/services"])
+def start_avahi(host, files=None):
+    """Start the system bus, and then Avahi with the package's configuration and these files."""
+    bus = host.start("dbus-daemon", "--system", "--nofork", "--print-address")
+    bus.wait_for("system_bus_socket", within=10)
+    daemon = host.start("avahi-daemon", files=files)
     daemon.wait_for("Server startup complete", within=10)
     return daemon
 
 
 def start_printer(node):
-    daemon = start_avahi(node, services={"/etc/avahi/services/office.service": PRINTER})
+    daemon = start_avahi(node, {"/etc/avahi/services/office.service": PRINTER})
     daemon.wait_for("successfully established", within=10)
 
 
 def browse(node):
-    """Start a search for printers. avahi-browse reaches the node's daemon through a private message bus."""
-    bus = node.start("dbus-daemon", "--session", f"--address={BUS}", "--print-address")
-    bus.wait_for(BUS, within=10)
-    start_avahi(node, dbus="yes")
-    return node.start("avahi-browse", "--parsable", "--resolve", "--no-db-lookup", "_ipp._tcp", env=BUS_ENV)
+    """Start a search for printers."""
+    start_avahi(node)
+    return node.start("avahi-browse", "--parsable", "--resolve", "_ipp._tcp")
 
 
 def test_printer_is_discovered_only_in_its_subnet(mcast_lab):
@@ -56,5 +50,5 @@ def test_printer_is_discovered_only_in_its_subnet(mcast_lab):
 
 def test_a_reflector_makes_the_printer_visible_in_the_other_subnet(mcast_lab):
     start_printer(mcast_lab.nodes["printer"])
-    start_avahi(mcast_lab.routers["r1"], reflector="yes")
+    start_avahi(mcast_lab.routers["r1"], {"/etc/avahi/avahi-daemon.conf": REFLECTOR})
     browse(mcast_lab.nodes["laptop"]).wait_for(r"printer\.local;10\.1\.0\.10;631", within=60)

@@ -9,12 +9,16 @@ network:
     sender: {on: left, address: 10.1.0.10/24}
     receiver: {on: right, address: 10.2.0.10/24}
   routers:
-    # These routers forward only unicast and send no queries. Multicast is left to FRR.
+    # These routers have only their connected subnets, and send no queries. All routing is left to FRR.
     r1:
+      unicast_routes: off
+      querier: off
       nics:
-        eth0: {on: left, address: 10.1.0.1/24, querier: off}
-        eth1: {on: transit, address: 10.9.0.1/24, querier: off}
+        eth0: {on: left, address: 10.1.0.1/24}
+        eth1: {on: transit, address: 10.9.0.1/24}
     r2:
+      unicast_routes: off
+      querier: off
       nics:
-        eth0: {on: right, address: 10.2.0.1/24, querier: off}
-        eth1: {on: transit, address: 10.9.0.2/24, querier: off}
+        eth0: {on: right, address: 10.2.0.1/24}
+        eth1: {on: transit, address: 10.9.0.2/24}

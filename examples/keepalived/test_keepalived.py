@@ -20,8 +20,8 @@ vrrp_instance web {{
 
 def start_keepalived(node, priority):
     config = CONFIG.format(priority=priority, address=VIRTUAL_ADDRESS)
-    options = ("--dont-fork", "--log-console", "--no-syslog", "--vrrp", "--use-file=/run/keepalived.conf")
-    return node.start("keepalived", *options, files={"/run/keepalived.conf": config})
+    options = ("--dont-fork", "--log-console", "--no-syslog")
+    return node.start("keepalived", *options, files={"/etc/keepalived/keepalived.conf": config})
 
 
 def owners(lab):

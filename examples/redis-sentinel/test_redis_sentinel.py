@@ -13,15 +13,16 @@ from multicast_harness import Budget, Faults, Lab, Nemesis, SearchFailure
 pytestmark = pytest.mark.needs("redis-server", "redis-sentinel", "redis-cli")
 
 SERVERS = ("db1", "db2", "db3")
+AS_REDIS = ("setpriv", "--reuid=redis", "--regid=redis", "--init-groups")
 SERVER_CONFIG = """
-dir /var/lib
+dir /var/lib/redis
 protected-mode no
 save ""
 repl-diskless-sync-delay 0
 hz 2
 """
 SENTINEL_CONFIG = """
-dir /var/lib
+dir /var/lib/redis
 sentinel monitor main {master} 6379 2
 sentinel down-after-milliseconds main 2000
 sentinel failover-timeout main 5000
@@ -30,9 +31,11 @@ sentinel failover-timeout main 5000
 
 def start_redis(node, master):
     role = "" if node is master else f"replicaof {master.address} 6379\n"
-    node.start("redis-server", "/run/redis.conf", files={"/run/redis.conf": SERVER_CONFIG + role})
-    config = SENTINEL_CONFIG.format(master=master.address)
-    node.start("redis-sentinel", "/run/sentinel.conf", files={"/run/sentinel.conf": config})
+    for program, path, config in (
+        ("redis-server", "/etc/redis/redis.conf", SERVER_CONFIG + role),
+        ("redis-sentinel", "/etc/redis/sentinel.conf", SENTINEL_CONFIG.format(master=master.address)),
+    ):
+        node.start(*AS_REDIS, program, path, files={path: config})
 
 
 def no_acknowledged_write_is_lost(lab: Lab, nemesis: Nemesis) -> None:

@@ -20,10 +20,9 @@ vrrp_instance web {{
 
 
 def start_keepalived(node, priority):
-    options = ("--dont-fork", "--log-console", "--no-syslog", "--vrrp", "--use-file=/run/keepalived.conf")
-    return node.start(
-        "keepalived", *options, files={"/run/keepalived.conf": CONFIG.format(priority=priority)}
-    )
+    config = CONFIG.format(priority=priority)
+    options = ("--dont-fork", "--log-console", "--no-syslog")
+    return node.start("keepalived", *options, files={"/etc/keepalived/keepalived.conf": config})
 
 
 def reboot_preferred_node(lab):
