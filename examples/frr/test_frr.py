@@ -1,4 +1,4 @@
-"""FRR keeps a group alive as the IGMP querier, routes it with PIM-SM, and reroutes it after a link failure."""
+"""FRR keeps a group alive as the IGMP querier, routes it with PIM-SM, and reroutes it after a failure."""
 
 import sys
 from pathlib import Path
