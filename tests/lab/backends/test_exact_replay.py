@@ -74,6 +74,18 @@ def test_values_depend_on_the_seed_but_not_on_earlier_labs_or_the_caller(opened,
     assert probe(opened, folder="a/longer/path", shared=[tmp_path / "missing"]) == expected
 
 
+def test_values_are_identical_after_changes_in_etc_and_in_the_folders_of_packages(opened):
+    script = "cd /etc; echo new >>issue.net; mv issue.net own; mkdir /var/lib/misc/own; mktemp -p /run/lock"
+
+    def change_files_and_probe():
+        with opened() as lab:
+            node = lab.nodes["n1"]
+            node.start("true", files={"/etc/issue.net": "old\n"}).wait(within=10)
+            return node.run("sh", "-ec", script).stdout, node.run(sys.executable, "-ISc", PROBE).stdout
+
+    assert change_files_and_probe() == change_files_and_probe()
+
+
 def test_kernel_settings_of_an_earlier_lab_do_not_remain(opened):
     with opened() as lab:
         default = lab.nodes["n1"].run("cat", "/proc/sys/fs/pipe-max-size").stdout
