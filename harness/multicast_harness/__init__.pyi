@@ -9,6 +9,7 @@ from multicast_harness._internal.api.explaining import explain
 from multicast_harness._internal.api.fixing import find_fix, verify_fix
 from multicast_harness._internal.api.graphs import from_networkx, to_networkx
 from multicast_harness._internal.api.importing import import_configurations
+from multicast_harness._internal.api.labs import open_lab
 from multicast_harness._internal.api.rehearsing import rehearse
 from multicast_harness._internal.api.scenarios import load_scenario, predict, run_scenario, scenario_from_data
 from multicast_harness._internal.api.searching import replay_faults, search_faults
@@ -52,7 +53,6 @@ from multicast_harness._internal.testing.fixture import (
     Node,
     OutputLine,
     Program,
-    open_lab,
 )
 
 __version__: str

@@ -47,10 +47,10 @@ def test_a_scenario_from_data_is_predicted_and_explained():
 
 
 def test_error_in_python_data_names_its_keys():
-    timeline = [{"at": "1s", "power_off": "sw1"}, {"at": "soon", "power_on": "sw1"}]
+    timeline = [{"at": "1s", "power_off": "sw1"}, {"at": "2s", "power_onn": "sw1"}]
     with pytest.raises(mcast.ScenarioError) as raised:
         mcast.scenario_from_data({"network": DATA["network"], "timeline": timeline})
-    assert raised.value.problems[0].message.endswith("(near data['timeline'][1]['at'])")
+    assert raised.value.problems[0].message.endswith("(near data['timeline'][1]['power_onn'])")
 
 
 def test_a_run_folder_is_explained(tmp_path):

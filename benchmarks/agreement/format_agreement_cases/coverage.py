@@ -50,6 +50,7 @@ NOT_DRAWN = {
         "*.Scenario.date",
         "*.Scenario.environment",
         "*.Step.*_program",
+        "*.Router.unicast_routes",
         "programs.*",
         "program_expectations.*",
     ),

@@ -38,6 +38,7 @@ def test_overdue_datagrams_are_either_sent_or_counted_as_skipped(tmp_path, stall
         SimpleNamespace(speed=plan.speed, now=lambda: time.now_s, real=lambda at_s: at_s),
     )
     streams.start(["beat"])
+    timers.pop()[1]()  # the first datagram is sent on time
     time.now_s = stall_s
     while timers[0][0] <= time.now_s:
         timers.pop()[1]()
