@@ -1,6 +1,7 @@
 """Programs find the folders of their packages, and ``files`` changes only the contents of a file."""
 
 import os
+import shutil
 import subprocess
 import tempfile
 from pathlib import Path
@@ -27,6 +28,16 @@ scenario = scenario_from_data({{"scenario": "files", "network": {NETWORK!r}}})
 with open_lab(scenario, backend="netns", folder=folder, directory=folder) as lab:
     lab.nodes["n1"].start("true", files=dict.fromkeys(paths, "old")).wait(within=20)
     print(lab.nodes["n1"].run("sh", "-ec", {REPLACE!r}, "sh", *paths).stdout, end="")
+"""
+PRINT_OWNERS = f"""
+import os, sys
+from multicast_harness import open_lab, scenario_from_data
+os.environ["XDG_CACHE_HOME"] = os.environ["HOME"] = folder = sys.argv[1]
+paths = sys.argv[2:]
+scenario = scenario_from_data({{"scenario": "files", "network": {NETWORK!r}}})
+with open_lab(scenario, backend="virtual", folder=folder, directory=folder) as lab:
+    lab.nodes["n1"].start("true", files=dict.fromkeys(paths, "old")).wait(within=20)
+    print(lab.nodes["n1"].run("stat", "--format=%u", *paths).stdout, end="")
 """
 
 
@@ -123,3 +134,18 @@ def test_files_can_be_renamed_without_root():
         command = another_user.command(user, AS_ORDINARY_USER, folder, *paths)
         result = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
     assert (result.returncode, result.stdout) == (0, "new\n" * len(paths)), result.stderr
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can create another user's folder; fix: run as root")
+def test_every_file_in_an_unreadable_folder_belongs_to_its_owner(kernel):
+    with tempfile.TemporaryDirectory() as name:
+        folder, service = Path(name), Path(name, "service")
+        folder.chmod(0o777)
+        shutil.copytree(kernel.parent, folder.joinpath(*kernel.parent.parts[-3:]))
+        (folder / "multicast-harness").chmod(0o777)
+        service.mkdir(mode=0o700)
+        os.chown(service, 1, 1)
+        paths = [str(service / file) for file in ("first.conf", "second.conf")]
+        command = another_user.command(another_user.NOBODY, PRINT_OWNERS, name, *paths)
+        result = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    assert (result.returncode, result.stdout) == (0, "1\n1\n"), result.stderr
