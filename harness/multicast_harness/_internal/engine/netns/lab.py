@@ -237,10 +237,6 @@ class Lab:
             self._multicast.record_at_deadlines(self._plan)
         if runs_real_programs(self._plan) or self._devices.programs():
             self._stalls.watch_programs(self._devices.namespaces, self._has_paused_program)
-        # Timers that became due during the set-up fire first. Their delay does not concern any step.
-        self._loop.call_at(self._clock.real(0.0), self._report_lateness)
-        for action in self._plan.actions:
-            self._loop.call_at(self._clock.real(action.at_s), partial(self._act, action))
         self._start_bulk()
         connections = self._start_connections() if self._plan.connections else None
         self._flush_again()
@@ -335,8 +331,17 @@ class Lab:
         return Probes(self._plan, self._loop, self._clock, screen, self._devices, self._mount_namespace)
 
     def _start_workloads(self) -> None:
+        """Schedule the steps and then the traffic, because simultaneous timers fire in that order."""
         if self._tools is not None:
             self._tools.early_joins.start()
+        # Timers that became due during the set-up fire first. Their delay does not concern any step.
+        self._loop.call_at(self._clock.real(0.0), self._report_lateness)
+        after_programs = []
+        for action in self._plan.actions:
+            if action.program is not None and action.at_s == self._plan.host(action.target).starts_s:
+                after_programs.append(action)  # it controls a program that starts at the same time
+            else:
+                self._loop.call_at(self._clock.real(action.at_s), partial(self._act, action))
         self._ears.start()
         self._reassembly.start()
         self._traffic.start()
@@ -344,6 +349,8 @@ class Lab:
             self._tools.start()
         if self._programs is not None:
             self._programs.start()
+        for action in after_programs:
+            self._loop.call_at(self._clock.real(action.at_s), partial(self._act, action))
 
     def _act(self, action: Action) -> None:
         self._execute_step(action, late_s=max(0.0, self._clock.now() - action.at_s))
