@@ -210,7 +210,7 @@ def test_message_loss_of_a_cluster_is_an_assumption_after_a_node_returns(timelin
         ("deliver: s, to: n3, from: 6s, result: none", []),
         ("deliver: s, to: n3, until: 5s, result: {loss: {at_least: 10%}}", ["bridge-timer"]),
         ("deliver: s, to: n3, until: 9s, result: {loss: {at_least: 10%}}", []),
-        ("queries: n3, from: 32s, count: {at_least: 1}", ["bridge-timer"]),
+        ("queries: n3, from: 29s, count: {at_least: 1}", ["bridge-timer"]),
         ("queries: n3, until: 29s, count: {at_least: 1}", []),
     ],
 )
@@ -326,7 +326,7 @@ def test_invalid_switch_beside_a_port_delay_is_a_validation_error():
 
 def test_queries_of_a_bridge_are_an_assumption_after_a_node_restarts():
     network = one_switch(f"profile: linux-bridge, {QUERIER}")
-    expectation = "queries: n3, from: 32s, count: {at_least: 1}"
+    expectation = "queries: n3, from: 29s, count: {at_least: 1}"
     verdict = verdict_of(network, STREAM, expectation, "{at: 30s, restart_node: n2}")
     assert random_causes(verdict) == ["bridge-timer"]
 
@@ -356,12 +356,15 @@ def test_two_interfaces_in_one_broadcast_domain_depend_on_arp(second_switch, rp_
     assert parameters_of_pass(verdict, AssumptionCode.PERMANENT_NEIGHBOURS, "cause") == causes
 
 
-@pytest.mark.parametrize(("timeline", "causes"), [("{at: 38s, link_down: n2}", ["bridge-timer"]), ("", [])])
-def test_early_query_of_a_bridge_could_restore_a_membership(timeline, causes):
+@pytest.mark.parametrize(
+    ("timeline", "status"), [("{at: 38s, link_down: n2}", Status.FAILED), ("", Status.PASSED)]
+)
+def test_query_after_a_link_change_of_a_bridge_restores_a_membership(timeline, status):
     querier = "querier: {query_interval: 100s, startup_interval: 100s, max_response: 2s}"
     network = one_switch(f"profile: linux-bridge, membership_interval: 15s, {querier}")
     verdict = verdict_of(network, STREAM, "deliver: s, to: n3, from: 40s, result: none", timeline)
-    assert random_causes(verdict) == causes
+    assert verdict.status is status
+    assert parameters_of(verdict, AssumptionCode.RANDOM_OUTCOME, "cause") == []
 
 
 @pytest.mark.parametrize(("version", "causes"), [(2, ["last-reporter"]), (3, [])])

@@ -1,4 +1,4 @@
-"""How a Linux bridge reacts to leaves and to the specific queries of other devices.
+"""How a Linux bridge reacts to leaves, link changes, older reports and the queries of other devices.
 
 The rows follow br_multicast_leave_group and br_ip4_multicast_query in Linux 6.1. ``switch_traces`` describes
 their format.
@@ -79,7 +79,7 @@ ALL_PORTS = "p1 p2 p3 p4"
             V2,
             [*LEFT, event("port_down", "p1"), event("port_up", "p1")],
             [wait(125)],
-            [f"156.25 query -> {ALL_PORTS}"],
+            [f"60 query -> {ALL_PORTS}", f"91.25 query -> {ALL_PORTS}"],
         ),
         row(
             "lost election ends the phase",
@@ -113,6 +113,40 @@ def test_queries_after_a_leave(settings, given, when, expected):
 def test_unanswered_query_removes_the_member(settings, step, expires):
     lines = trace(settings, STEADY, [step, wait(10)])
     assert ("52 -member p1 G (LEAVE_UNANSWERED)" in lines) == expires
+
+
+@pytest.mark.parametrize(
+    ("given", "step", "expected"),
+    [
+        row("link down", [], event("port_down", "p4"), ["50 p1 p2 p3", "81.25 p1 p2 p3", "206.25 p1 p2 p3"]),
+        row(
+            "link up",
+            [event("port_down", "p4"), wait(40)],
+            event("port_up", "p4"),
+            [f"{at_s} {ALL_PORTS}" for at_s in (90, 121.25, 246.25)],
+        ),
+        row("port starts forwarding", [], event("port_up", "p4"), [f"156.25 {ALL_PORTS}"]),
+        row("another querier is elected", [query("p3", LOWER)], event("port_down", "p4"), []),
+    ],
+)
+def test_link_change_restarts_the_queries_of_every_port(given, step, expected):
+    lines = trace(V2, [*STEADY, *given], [step, wait(200)])
+    assert [line.replace(" query ->", "") for line in lines if " query " in line] == expected
+
+
+@pytest.mark.parametrize(
+    ("is_bridge", "record", "expected"),
+    [
+        row("INCLUDE ends with its source", True, "ALLOW a", ["260 -member p1 G (SOURCE_AGED)"]),
+        row("EXCLUDE blocks the source", True, "IS_EX|ALLOW a", ["260 +member p1 G exclude a (SOURCE_AGED)"]),
+        row("no sources", True, "IS_EX", []),
+        row("other switches follow the RFC", False, "ALLOW a", ["100 +member p1 G (REPORT)"]),
+    ],
+)
+def test_older_report_keeps_the_sources_of_an_entry(is_bridge, record, expected):
+    settings = {"elected_querier_only": is_bridge, "ignore_older_hosts": True, "source_filtering": True}
+    lines = trace(settings, [v3("p1", *record.split("|")), wait(100)], [join("p1"), wait(250)])
+    assert [line for line in lines if "member" in line] == expected
 
 
 def test_standby_bridge_keeps_the_member_after_a_leave():

@@ -258,3 +258,11 @@ def test_stopped_querier_of_a_switch_still_knows_the_other_querier():
     own.receive_query(LOWER, 1.0, "p1")
     own.stop(2.0)
     assert own.querier_address == LOWER
+
+
+def test_leave_after_an_answer_starts_a_new_series_of_queries():
+    router = started(version=3)
+    for at_s, message in ((1.0, LEAVE), (1.2, REPORT)):
+        router.receive("p1", frame_of(message), at_s)
+    sent = [(1.5, effect) for effect in router.receive("p1", frame_of(LEAVE), 1.5)]
+    assert format_trace(sent) + run_until(router, 10) == ["1.5 query G -> p1", "2.5 query G -> p1"]

@@ -6,6 +6,7 @@ A backend implements the operations and calls ``Timeline.carry_out`` when a step
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from itertools import takewhile
 from typing import Protocol, assert_never
 
 from multicast_harness._internal.analysis.observations.model import StepExecuted
@@ -120,6 +121,12 @@ class Timeline:
         self._move_address = move_address
         self._plan = plan
         self._askers = {host.name for host in plan.querying_hosts}
+        self._uplinks = {
+            bond.far_end.device: (bond.end, bond.far_end)
+            for bond in plan.bonds
+            if any(switch.name == bond.end.device for switch in plan.switches)
+        }
+        """The link between each bridge and its bond, by the name of the bond."""
         self._network = network
         self._members = members
         self._emit = emit
@@ -164,7 +171,7 @@ class Timeline:
             case ActionKind.REMOVE_ADDRESS | ActionKind.ADD_ADDRESS:
                 network.set_addresses(action.target, present=action.kind is ActionKind.ADD_ADDRESS)
             case ActionKind.CHANGE_OVER:
-                network.change_over(action.target, tuple(end.port for end in action.ends))
+                self._change_over(action)
             case ActionKind.REPORT_AGAIN:
                 network.report_again(action.target)
             case ActionKind.FORGE:
@@ -192,6 +199,17 @@ class Timeline:
             case _:
                 assert_never(action.kind)
 
+    def _change_over(self, action: Action) -> None:
+        """Fail over a bond. A bond without an active member has no carrier, which its bridge notices."""
+        if (uplink := self._uplinks.get(action.target)) is not None:
+            had_carrier = True
+            for earlier in takewhile(lambda other: other != action, self._plan.actions):
+                if earlier.kind is action.kind and earlier.target == action.target:
+                    had_carrier = _has_active_member(earlier)
+            if _has_active_member(action) != had_carrier:
+                self._network.set_cable(uplink, up=not had_carrier)
+        self._network.change_over(action.target, tuple(end.port for end in action.ends))
+
     def _forge(self, action: Action) -> None:
         if action.forgery is not None:
             self._network.forge(action.target, action.forgery)
@@ -216,3 +234,7 @@ class Timeline:
             self._members.join(action.target, stream)
         else:
             self._members.leave(action.target, stream)
+
+
+def _has_active_member(failover: Action) -> bool:
+    return bool(failover.ends or failover.stranded_on)

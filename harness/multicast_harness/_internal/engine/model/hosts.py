@@ -12,6 +12,7 @@ import errno
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from functools import partial
 from ipaddress import IPv4Address
 from random import Random
 
@@ -213,7 +214,8 @@ class SimulatedHost:
         wanted = ANY_SOURCE
         if stream.source_specific:
             wanted = SourceFilter(mode=FilterMode.INCLUDE, sources=tuple(sorted(sources, key=int)))
-        lacks_route = by_route and self.plan.lacks_route_to(stream.group)
+        lacks_route = by_route and self.plan.joins_by_route(stream.group) and not self.can_reach(stream.group)
+        lacks_route |= by_route and self.plan.lacks_route_to(stream.group)
         if wanted != NO_SOURCE and (lacks_route or not self._has_room(stream)):
             self._sockets[stream.number] = NO_SOURCE
             return errno.ENODEV if lacks_route else errno.ENOBUFS
@@ -263,17 +265,34 @@ class SimulatedHost:
         ``carrier`` is true if the interface stayed up and only regained its carrier.
         """
         for dialect in dialects:
-            if (machine := self._machine(dialect)) is not None:
-                self._carry_out(machine, machine.rejoin(self._events.now, carrier=carrier))
+            if (machine := self._machine(dialect)) is None:
+                continue
+            reports = machine.rejoin(self._events.now, carrier=carrier)
+            if dialect is Dialect.MLD and self._is_genuine and reports:
+                self._events.at(
+                    self._events.now, partial(self._send_pending, machine, machine.version, reports)
+                )
+            else:
+                self._carry_out(machine, reports)
+
+    def _send_pending(self, machine: MembershipHost, version: int, reports: Iterable[Effect]) -> None:
+        """Send MLD reports after the query that a link-up triggers. An MLDv1 query cancels MLDv2 reports."""
+        if machine.version == version:
+            self._carry_out(machine, reports)
 
     def set_addresses(self, *, present: bool) -> None:
-        """Remove or restore the configured addresses. The sockets keep their memberships."""
+        """Remove or restore the configured addresses. The sockets keep their memberships.
+
+        Adding an IPv6 address has the same effect on MLD as the return of the carrier (ipv6_mc_up).
+        """
         plan, self.has_address = self.plan, present
         if not self._is_genuine:
             return
         if self._igmp is not None:
             self._igmp.set_source(plan.address if present else IPv4Address(0))
         if plan.address6 is not None and plan.link_local is not None:
+            if present and self.is_up:
+                self.rejoin((Dialect.MLD,), carrier=True)
             group = solicited_node(plan.address6)
             if group != solicited_node(plan.link_local):
                 self.want(group, _STACK_SOCKET, ANY_SOURCE if present else None)
@@ -519,6 +538,10 @@ class SimulatedHost:
     def _may_pass(self, direction: Direction, frame: bytes) -> bool:
         """Return whether the firewall allows the stack to receive or send an IGMP or MLD frame."""
         return not self.is_guarded or self.lets_pass(direction, packet_from_frame(frame))
+
+    def is_refused(self, stream: PlanStream) -> bool:
+        """Return whether the kernel has rejected the host's join for this stream."""
+        return stream.number in self._sockets and stream.number not in self._accepted
 
     def is_member(self, stream: PlanStream) -> bool:
         """Return whether the host has joined the group for this stream."""

@@ -312,6 +312,9 @@ class Network:
         if name in self._plan.changed_interfaces:
             self.set_interface(name, up=True)
             self.set_addresses(name, present=True)
+            for stream in filter(self.hosts[name].is_refused, self._plan.streams):  # the programs start again
+                self._joined.discard((name, stream.number))
+                self.join(name, stream)
         if name in self.flows.paths.firewalls:
             from multicast_harness._internal.plan.router_rules import commands_at  # noqa: PLC0415  see _load_rules
 

@@ -194,7 +194,7 @@ class Simulation:
         querier that they have seen.
         """
         for host in self.network.hosts.values():
-            if self._settles_in_s and not host.plan.emulated:
+            if not host.plan.emulated:
                 host.rejoin((Dialect.MLD,))
             host.join_own_groups()
 

@@ -79,9 +79,13 @@ class MemberLearning:
         """Process an IGMPv1, IGMPv2 or MLDv1 report.
 
         Such a report is equivalent to an IS_EX record with no sources (RFC 9776 section 7.3.2).
+        A Linux bridge instead keeps the sources of an entry, which then expire (__br_multicast_add_group).
         """
         entry = (message.group, port)
         if not self._is_learnable(message.group) or self._ignores_any_source(message.group):
+            return []
+        until_s = deadline_after(now, self._config.membership_interval_s)
+        if self._config.is_linux_bridge and self.table.renew_keeping_sources(entry, until_s):
             return []
         effects = self._join(entry, source, now)
         if entry in self.table:

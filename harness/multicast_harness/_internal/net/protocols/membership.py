@@ -138,6 +138,19 @@ class MembershipTable:
             self._queried.discard(known.entry)
         return True
 
+    def renew_keeping_sources(self, entry: Entry, until_s: float) -> bool:
+        """Restart the group timer of an entry that has sources, without changing its source filter.
+
+        An entry in INCLUDE mode has no group timer, so it still ends with its sources. Return False if the
+        entry has no sources.
+        """
+        if entry not in self._sources:
+            return False
+        if entry in self._group_timers:
+            self._group_timers.set(entry, until_s)
+            self._queried.discard(entry)
+        return True
+
     def record(
         self,
         entry: Entry,

@@ -71,7 +71,7 @@ class Querier:
         self._next_general_s: float | None = None
         self._startup_left = 0
         self._port_timers: Deadlines[str] = Deadlines()
-        """The next general query on each port that ``query_group_once`` has given a separate schedule."""
+        """The next general query on each port of a Linux bridge that has left the common schedule."""
         self._port_startup_left: dict[str, int] = {}
         self._general_queries = 0
         self._cached_general: tuple[tuple[str, ...], list[Effect]] | None = None
@@ -294,6 +294,15 @@ class Querier:
         """Send an unscheduled general query on one port, for example after its link has come up."""
         return self._send(self._general(), (port,)) if self.is_active else []
 
+    def restart_ports(self, now: float) -> None:
+        """Begin the startup queries again on every port, as a Linux bridge does when any link changes.
+
+        See br_port_state_selection. The next ``tick`` sends the first of these queries.
+        """
+        for port in self._ports if self.is_active else ():
+            self._port_startup_left[port] = self._config.startup_query_count
+            self._port_timers.set(port, now)
+
     def query_now(self, now: float) -> list[Effect]:
         """Send an unscheduled general query on all ports.
 
@@ -311,10 +320,12 @@ class Querier:
         effects += self._apply_election(now)
         if self._next_general_s is not None and self._next_general_s <= now:
             effects += self._send_general(now)
-        for port in self._port_timers.pop_due(now):
+        due_ports = sorted(self._port_timers.pop_due(now), key=self._ports.index)
+        for port in due_ports:
             left = self._port_startup_left[port] = max(self._port_startup_left[port] - 1, 0)
             self._port_timers.set(port, now + self._general_interval_s(left))
-            effects += self.query_port(port)
+        if due_ports and self.is_active:
+            effects += self._send(self._general(), due_ports)
         return effects + self._send_specific(self._follow_ups.due(now))
 
     def next_deadline(self) -> float | None:
@@ -400,6 +411,8 @@ class Querier:
         ports = self._ports
         if self._port_startup_left:
             ports = tuple(port for port in ports if port not in self._port_timers)
+            if not ports:
+                return renamed
         if self._cached_general is None or self._cached_general[0] != ports:
             self._cached_general = (ports, self._send(self._general(), ports))
         return renamed + self._cached_general[1]

@@ -179,7 +179,7 @@ class SnoopingSwitch:
 
         A querier behind the port remains known until it times out (measured on Linux 6.18).
         """
-        self._set_link_state(port, False)
+        self._set_link_state(port, False, now)
         if self._config.keep_on_link_down:
             return self._update_mode(now)
         cause = TableChangeCause(kind=CauseKind.PORT_DOWN, port=port)
@@ -188,11 +188,14 @@ class SnoopingSwitch:
         return effects + self._update_mode(now)
 
     def port_up(self, port: str, now: float) -> list[Effect]:
-        """Handle a link coming up. The querier immediately queries the port (RFC 4541 section 2.1.1 (4))."""
-        self._set_link_state(port, True)
+        """Handle a link coming up, or a port starting to forward on a link that is already up.
+
+        The querier immediately queries the port (RFC 4541 section 2.1.1 (4)), except on a Linux bridge.
+        """
+        self._set_link_state(port, True, now)
         cause = TableChangeCause(kind=CauseKind.PORT_UP, port=port)
         effects: list[Effect] = [*self._routers.port_up(port, cause)]
-        if self._querier is not None:
+        if self._querier is not None and not self._config.is_linux_bridge:
             effects += self._querier.query_port(port)
         return effects + self._update_mode(now)
 
@@ -641,12 +644,15 @@ class SnoopingSwitch:
         mode = self._forwarding.update(self._config, address, bool(self._routers.ports), now, response_s)
         return [*crowded, *mode]
 
-    def _set_link_state(self, port: str, up: bool) -> None:
+    def _set_link_state(self, port: str, up: bool, now: float) -> None:
         self._check_port(port)
+        has_changed = up == (port in self._down)
         (self._down.discard if up else self._down.add)(port)
         self._update_port_lists()
         if self._querier is not None:
             self._querier.set_ports(self._up)
+            if has_changed and self._config.is_linux_bridge:
+                self._querier.restart_ports(now)
 
     def _update_port_lists(self) -> None:
         self._up = tuple(name for name in self._ports if name not in self._down)

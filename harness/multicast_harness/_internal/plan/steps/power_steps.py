@@ -182,11 +182,11 @@ class PowerSteps:
         restarted = () if self._links.has_live_peer(name) else self._names.domains_of(name)
         return (
             Change(kind=ActionKind.POWER_ON, text=f"{name} is powered on", target=name),
-            *self._links.power((name,), loc, on=True),
             *(
                 Change(kind=ActionKind.RESTART_SWITCH, text=f"restart {domain}", target=domain)
                 for domain in restarted
             ),
+            *self._links.power((name,), loc, on=True),
             *self._start_queriers(name, loc),
         )
 

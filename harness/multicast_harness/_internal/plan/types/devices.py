@@ -257,6 +257,10 @@ class PlanHost:
         """Whether the host starts with state that only a lab can apply, which /etc/hosts is not."""
         return bool(self.commands or not self.managed or any(path != "/etc/hosts" for path, _ in self.files))
 
+    def joins_by_route(self, group: Address) -> bool:
+        """Return whether a stream's socket leaves the choice of this interface to the default route."""
+        return group.version == 4 and not self.node and not self.has_linux_state
+
     def lacks_route_to(self, group: Address) -> bool:
         """Return whether the host has no route to a group, so that programs must specify an interface."""
         return self.lacks_default_route and group.version == 4

@@ -13,7 +13,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from ..resolve.reachability import adjacency_lists, breadth_first_search
 from .actions import SPANNING_TREE_PREFIX, Action, ActionKind, PortBlock, notify_switches
@@ -202,11 +201,7 @@ class PortBlocker:
             del self._timers[end]
             self._blocked.remove(end)
         self._forwarded_s = action.at_s
-        # A Linux bridge queries a port when its link comes up, and not when the port starts forwarding.
-        enabled = tuple(end for end in ends if self._switches[end.device].platform is DataPlane.EMULATED)
-        if block.is_only_negotiation:  # a bond has no carrier until then
-            enabled = tuple(ends)
-        return replace(action, ends=enabled, impaired=self._states_of_links(ends))
+        return replace(action, ends=tuple(ends), impaired=self._states_of_links(ends))
 
     def _states_of_links(self, ports: Iterable[End]) -> tuple[ImpairedEnd, ...]:
         return tuple(self._state_of(end) for port in ports for end in (port, self._peers[port]))

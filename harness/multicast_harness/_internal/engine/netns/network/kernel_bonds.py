@@ -17,6 +17,7 @@ from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.types.bonds import REPORTS_EVERY_S, PlanBond, describe_failover
 from multicast_harness._internal.plan.types.live_ports import PortStatus
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from multicast_harness._internal.scenario.profiles import DataPlane
 from ..links.fabric import READY_LIMIT_S, Fabric
 from ..links.impairments import ImpairedLinks
 from ..links.wiring import End
@@ -133,10 +134,18 @@ class KernelBonds:
                 self._loop.call_at(due_s, partial(self._fabric.bundles.set_end, end, up=True))
 
     def when_in_effect(self, port: End, notify: Callable[[], None], *, up: bool) -> None:
-        """Call ``notify`` for a change of a port. An aggregated bundle is up only once it uses a member."""
+        """Call ``notify`` for a change of a port. An aggregated bundle is up only once it uses a member.
+
+        A Linux bridge reacts to the carrier instead.
+        """
         end = self._fabric.link_end(*port)
         is_suspended = any(port == (bond.far_end.device, bond.far_end.port) for bond in self._suspended)
-        if up and end in self._fabric.bundles and (is_suspended or self._fabric.bundles.is_negotiating(end)):
+        waits = up and self._plan.switch(port[0]).platform is not DataPlane.LINUX_BRIDGE
+        if (
+            waits
+            and end in self._fabric.bundles
+            and (is_suspended or self._fabric.bundles.is_negotiating(end))
+        ):
             retry = partial(self.when_in_effect, port, notify, up=up)
             self._loop.call_at(self._loop.now() + LACP_TICK_S, retry)
         elif not up or self._fabric.is_up(*port):

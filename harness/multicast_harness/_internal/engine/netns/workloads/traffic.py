@@ -398,7 +398,8 @@ class TrafficSockets:
         via = InterfaceSelector(index=index, address=host.address_for(stream.group))
         if host.lacks_route_to(stream.group) or node in self._plan.changed_interfaces:
             # A source-specific join would select the interface by its address, which may be missing.
-            own, via = via.address, InterfaceSelector(index=0 if host.lacks_route_to(stream.group) else index)
+            by_route = host.lacks_route_to(stream.group) or (joined and host.joins_by_route(stream.group))
+            own, via = via.address, InterfaceSelector(index=0 if by_route else index)
             sources = None if sources is None else (s for s in sources if s != own)
         if (ear := self._receiver_key(host, stream)) not in self._receivers:  # step not in the scenario file
             with self._enter(node):
@@ -409,7 +410,7 @@ class TrafficSockets:
         except OSError as error:
             if host.most_memberships and joined and error.errno == errno.ENOBUFS:
                 return errno.errorcode[errno.ENOBUFS]
-            if host.lacks_default_route and joined and error.errno == errno.ENODEV:
+            if not via.index and joined and error.errno == errno.ENODEV:
                 return errno.errorcode[errno.ENODEV]
             if node in self._moved:
                 # Leaving fails if the interface no longer exists, which has ended the membership anyway.

@@ -197,6 +197,10 @@ class ClusterProgram:
         if self._ended:
             return ()
         effects: list[Effect] = []
+        if self.is_interface_up is not None and not self.is_suspended and self.ring_deadline() <= now:
+            # A token timeout checks the interface, unless the join of a peer cancels it. The node that
+            # misses the token times out first, so a simultaneous join must not overtake its timer.
+            effects += self.tick(now)
         if self._quorum is not None and self._quorum.socket and self._quorum.receive(datagram, now):
             self._serve_quorum(now, effects)
             if datagram.socket or not self.transport.sockets.watches_network:
