@@ -14,6 +14,7 @@ from ..scenario.sections.bonds import BondMode
 from ..scenario.sections.tools import CorosyncUse, DiscoveryUse
 from .firewall_assumptions import unloadable_rules
 from .image_tags import tag_assumptions
+from .kernel_assumptions import kernel_assumptions
 from .neighbour_assumptions import neighbour_assumptions
 from .resolve.names import Names
 from .router_assumptions import loose_reverse_paths, path_mtu_assumptions, router_assumptions
@@ -83,6 +84,7 @@ def with_assumptions(
         *default_vxlan_ports(variant, plan),
         *_bonds(plan),
         *_booted_bonds(plan),
+        *kernel_assumptions(variant, plan, names),
         *neighbour_assumptions(plan),
         *unverified_defaults(variant, names, plan),
     )

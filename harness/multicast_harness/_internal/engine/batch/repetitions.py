@@ -7,7 +7,9 @@ in that run. Repetitions find such races, but multiply the CPU time. Only strict
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
+from itertools import product
 
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
 from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
@@ -21,9 +23,13 @@ from ..runner.predict import Prediction, predict_or_interrupt
 from ..runner.reseeding import MAX_SEEDS
 from ..runner.sensitivity import is_predictable
 from .coordinator import Batch
+from .late_timers import with_late_timers
 
 _FAST_CLOCK = 1 - 1e-6
 """The factor for a stream's period that moves each datagram ahead of a simultaneous timer."""
+_BRIDGE_TIMER = "bridge-timer"
+_LATE_TIMER_SEEDS = 6
+"""The number of seeds for each late timer, whose effect can depend on the order of the hosts' reports."""
 
 
 def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
@@ -49,6 +55,25 @@ def with_repetitions(outcome: Outcome, batch: Batch | None = None) -> Outcome:
         for index, verdict in enumerate(verdicts):
             if failures[index] and _is_undoubted_pass(verdict):
                 verdicts[index] = _with_doubt(verdict, problem)
+    return _with_late_timers(replace(outcome, verdicts=tuple(verdicts)), batch)
+
+
+def _with_late_timers(outcome: Outcome, batch: Batch) -> Outcome:
+    """Doubt each pass that late timers of a Linux bridge reverse, compared with the same seed."""
+    verdicts = list(outcome.verdicts)
+    seeds = range(outcome.plan.seed, outcome.plan.seed + _LATE_TIMER_SEEDS)
+    for (condition, late), seed in product(with_late_timers(outcome.plan), seeds):
+        undecided = [index for index, item in enumerate(verdicts) if _is_undoubted_pass(item, _BRIDGE_TIMER)]
+        if not undecided:
+            break
+        with suppress(HarnessError):  # the repetitions with other seeds report a limit of the model
+            failures = batch.answer(_failures_of, replace(late, seed=seed))
+            for index in undecided:
+                if (
+                    failures[index]
+                    and not batch.answer(_failures_of, replace(outcome.plan, seed=seed))[index]
+                ):
+                    verdicts[index] = _with_doubt(verdicts[index], f"is not met {condition}", _BRIDGE_TIMER)
     return replace(outcome, verdicts=tuple(verdicts))
 
 
@@ -101,8 +126,10 @@ def _variations(plan: Plan) -> Iterator[tuple[str, Plan]]:
     yield "if a datagram overtakes a simultaneous query or timeout", replace(plan, streams=early)
 
 
-def _is_undoubted_pass(verdict: Verdict) -> bool:
-    is_doubted = any(item.code is AssumptionCode.RANDOM_OUTCOME for item in verdict.assumptions)
+def _is_undoubted_pass(verdict: Verdict, cause: str = "") -> bool:
+    """Return whether a verdict passes without a random outcome of the given cause, or else of any cause."""
+    doubts = (item for item in verdict.assumptions if item.code is AssumptionCode.RANDOM_OUTCOME)
+    is_doubted = any(not cause or item.parameter("cause") == cause for item in doubts)
     return verdict.status is Status.PASSED and not is_doubted
 
 
@@ -110,12 +137,12 @@ def _failures_of(prediction: Prediction) -> tuple[bool, ...]:
     return tuple(verdict.status is Status.FAILED for verdict in prediction.outcome.verdicts)
 
 
-def _with_doubt(verdict: Verdict, problem: str) -> Verdict:
+def _with_doubt(verdict: Verdict, problem: str, cause: str = "repetition") -> Verdict:
     where = verdict.expectation.where
     doubt = AssumptionCode.RANDOM_OUTCOME.assumption(
         file=str(where.file),
         line=where.line,
         reason=f"this expectation {problem}, so a real network may not meet it",
-        cause="repetition",
+        cause=cause,
     )
     return replace(verdict, assumptions=(*verdict.assumptions, doubt))

@@ -42,6 +42,7 @@ from multicast_harness._internal.plan.workloads.probe_replies import all_reply_s
 from multicast_harness._internal.scenario.profiles import DataPlane
 from ..defaults.vendor_defaults import Domain, Evaluated
 from ..pairs import Pair, select
+from .bridge_races import depends_on_bridge_race, may_omit_older_member
 from .report_times import DelayedUpdate, delayed_updates
 
 HEAVY_LOSS = 0.05
@@ -67,6 +68,8 @@ _REASONS = {
     "late-renewal": "the membership interval is so close to the query interval that the random delay of a "
     "response decides whether a membership expires",
     "bridge-timer": "the timers of a real Linux bridge can expire late, or restart when a link changes",
+    "older-report": "a Linux bridge that tracks sources withholds them from a port that joins with an older "
+    "IGMP or MLD version, unless another port requests them afterwards",
     "suppression": "the host that answers a query first suppresses the reports of the others, so a switch "
     "learns a random subset of the members",
     "expiry-order": "a switch floods a group only after its last membership has expired, and the members "
@@ -125,8 +128,11 @@ class RandomOutcomes:
                 causes.append("join-order")
             if self._may_expire_before_renewal(evaluated, domain):
                 causes.append("late-renewal")
-            if self._depends_on_bridge_timers(expectation, evaluated, domain):
+            has_race = depends_on_bridge_race(self._plan, evaluated, domain)
+            if has_race or self._depends_on_bridge_timers(expectation, evaluated, domain):
                 causes.append("bridge-timer")
+            if may_omit_older_member(self._history, evaluated, domain):
+                causes.append("older-report")
             if isinstance(expectation, ExpectQueries) and expectation.group and _may_omit_leave(domain):
                 causes.append("last-reporter")
             causes += self._response_races(expectation, evaluated, domain)

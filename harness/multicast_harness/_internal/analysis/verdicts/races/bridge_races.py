@@ -1,0 +1,66 @@
+"""Races in Linux bridges that the model decides in one way, and a real kernel can decide in another."""
+
+from __future__ import annotations
+
+from multicast_harness._internal.analysis.observations.history import History
+from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.net.protocols.dialect import Dialect
+from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
+from ..defaults.vendor_defaults import Domain, Evaluated
+
+_MLDV1_REPEAT_S = 10.0
+"""The longest time until a host repeats an unsolicited MLDv1 report."""
+
+
+def depends_on_bridge_race(plan: Plan, evaluated: Evaluated, domain: Domain) -> bool:
+    """Return whether a race after a step decides when a Linux bridge queries, or learns a member."""
+    bridges = {name for name, switch in domain.switches.items() if switch.configs[0].is_linux_bridge}
+    queriers = {name for name in bridges if domain.switches[name].queriers}
+    # The first bridge that queries silences the others. If their queries cross, all of them can yield.
+    if len(queriers) > 1 and domain.saw(ActionKind.LINK_UP):
+        return True
+    for action in domain.actions if domain.dialect is Dialect.MLD else ():
+        effect_s = 0.0
+        if action.target in bridges and _stops_snooping(action):
+            # The bridge leaves ff02::6a unless its last report was suppressed, which triggers a query.
+            others = (item for name in queriers - {action.target} for item in domain.switches[name].queriers)
+            effect_s = max((querier.membership_interval_s for querier in others), default=0.0)
+        elif action.kind is ActionKind.RESTART_NODE and action.target in evaluated.receivers:
+            # An MLDv1 host reports at once, possibly before the bridge has noticed the carrier.
+            host = plan.host(action.target)
+            if host.switch in bridges and host.forced_version.get(Dialect.MLD) == 1:
+                effect_s = _MLDV1_REPEAT_S
+        if effect_s and evaluated.from_s < action.at_s + effect_s:
+            return True
+    return False
+
+
+def _stops_snooping(action: Action) -> bool:
+    config = action.behaviour.get(Dialect.MLD)
+    return action.kind is ActionKind.RESTART_SWITCH or (config is not None and not config.snooping)
+
+
+def may_omit_older_member(history: History, evaluated: Evaluated, domain: Domain) -> bool:
+    """Return whether a Linux bridge has a member without sources and a member with sources in one group.
+
+    The kernel forwards a listed source from a separate entry. A port that joins with an older report is added
+    to that entry only when a later report lists a new source (br_multicast_sg_add_exclude_ports).
+    """
+    has_older_querier = any(querier.version < domain.dialect.records_version for querier in domain.queriers)
+    if not (has_older_querier or domain.mixes_versions):
+        return False
+    groups = set(map(str, domain.groups))
+    for name, switch in domain.switches.items():
+        if not (switch.on_path and switch.configs[0].is_linux_bridge):
+            continue
+        filters: dict[str, dict[str, str]] = {group: {} for group in groups}
+        for event in history.switches.until(name, evaluated.until_s):
+            if not isinstance(event, TableUpdate) or event.group not in groups:
+                continue
+            ports = filters[event.group]
+            ports[event.port] = event.filter
+            if not event.present:
+                del ports[event.port]
+            if any(ports.values()) and not all(ports.values()):
+                return True
+    return False

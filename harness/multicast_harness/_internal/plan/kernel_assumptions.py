@@ -1,0 +1,150 @@
+"""Assumptions about rare modes of Linux bridges, bonds and hosts that the plan does not reproduce."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+
+from ..assumptions import Assumption, AssumptionCode
+from ..scenario.loader import LoadedVariant
+from ..scenario.profiles import DataPlane
+from ..scenario.sections.bonds import BondMode
+from .resolve.device_names import chassis_of
+from .resolve.names import Names
+from .types.bonds import PlanBond
+from .types.model import ActionKind, Audience, Cast, ExpectDelivery, ExpectQueries, Plan, PlanStream, Subject
+from .workloads.probe_replies import all_reply_streams
+
+_TREE_QUERIES = (
+    "the queries of {} follow the computed spanning tree, but a real Linux bridge restarts them with each "
+    'BPDU from the root, and sends none when a port starts forwarding; use a lab with "native: on"'
+)
+_TREE_RESTART = (
+    "the restart of {} only clears its tables, but the STP of a real Linux bridge also blocks all ports for "
+    'twice the forward delay; use "power_off" and "power_on", or a lab with "native: on"'
+)
+_BALANCED_MULTICAST = (
+    "the balance-alb bond of {} is assumed to send multicast and MLD on its active member, but Linux uses "
+    "all members, which can duplicate datagrams and move memberships to a standby member"
+)
+_OTHER_PATH = (
+    "the {mode} bond of {owner} is assumed to use only its active member, but Linux also sends through the "
+    "switches of the other members, whose paths this step can affect"
+)
+_NO_ADDRESS = (
+    "{} is assumed to receive IPv4 multicast while it has no address, but the rp_filter that systemd enables "
+    'drops it; define the interface under "nics" and set "rp_filter"'
+)
+
+
+def kernel_assumptions(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:
+    """Yield the assumptions about Linux devices whose real behaviour can reverse a verdict."""
+    multicast = [item for item in (*plan.streams, *all_reply_streams(plan)) if item.cast is Cast.MULTICAST]
+    if not plan.native_trees:
+        with_stp = _bridges_with_stp(variant, plan, names)
+        yield from _tree_queries(plan, with_stp, has_multicast=bool(multicast))
+        yield from _tree_restarts(plan, with_stp)
+    for bond in plan.bonds:
+        if bond.options.mode in {BondMode.BALANCE_TLB, BondMode.BALANCE_ALB}:
+            yield from _transmit_balancing(plan, bond, multicast)
+    yield from _receivers_without_address(variant, plan, names)
+
+
+def _bridges_with_stp(variant: LoadedVariant, plan: Plan, names: Names) -> set[str]:
+    network = variant.scenario.network
+    found: set[str] = set()
+    for name, written in (*network.switches.items(), *network.bridges.items()):
+        if written.lacks_edge_ports:
+            found.update(names.several.get(name, (name,)))
+    return found & {switch.chassis for switch in plan.switches if switch.platform is DataPlane.LINUX_BRIDGE}
+
+
+def _tree_restarts(plan: Plan, with_stp: set[str]) -> Iterator[Assumption]:
+    powered_on = {(item.at_s, item.target) for item in plan.actions if item.kind is ActionKind.POWER_ON}
+    for action in plan.actions:
+        name = chassis_of(action.target)
+        if (
+            action.kind is ActionKind.RESTART_SWITCH
+            and name in with_stp
+            and (action.at_s, name) not in powered_on
+        ):
+            yield AssumptionCode.TREE_RECONVERGENCE.assumption(
+                file=str(plan.file), line=action.line, reason=_TREE_RESTART.format(name)
+            )
+
+
+def _tree_queries(plan: Plan, with_stp: set[str], *, has_multicast: bool) -> Iterator[Assumption]:
+    """Yield an assumption for each querying Linux bridge that takes part in a computed spanning tree."""
+    counts_queries = any(isinstance(item, ExpectQueries) for item in plan.expectations)
+    if not counts_queries and not (has_multicast and plan.actions):
+        return
+    in_tree = with_stp & {chassis_of(device) for link in plan.links for device, _ in (link.a, link.b)}
+    in_tree.update(chassis_of(end.device) for action in plan.actions for end in action.blocked_ends)
+    behaviours = [(switch.name, switch.behaviour) for switch in plan.switches]
+    behaviours += [(action.target, action.behaviour) for action in plan.actions]
+    for name, behaviour in behaviours:
+        queries = any(config.is_linux_bridge and config.effective_querier() for config in behaviour.values())
+        if queries and chassis_of(name) in in_tree:
+            yield AssumptionCode.RANDOM_OUTCOME.assumption(
+                file=str(plan.file), reason=_TREE_QUERIES.format(chassis_of(name)), cause="bridge-timer"
+            )
+
+
+def _transmit_balancing(plan: Plan, bond: PlanBond, multicast: list[PlanStream]) -> Iterator[Assumption]:
+    """Yield the assumptions about the traffic that a bond sends on its standby members.
+
+    balance-tlb balances only unicast. balance-alb exempts broadcasts and IGMP (bond_xmit_alb_slave_get).
+    """
+    is_bridge = any(switch.name == bond.end.device for switch in plan.switches)
+    for stream in multicast if bond.options.mode == BondMode.BALANCE_ALB else ():
+        reports = stream.group.version == 6 and bond.end.device in stream.receivers
+        if is_bridge or reports or bond.end.device in stream.senders:
+            reason = _BALANCED_MULTICAST.format(bond.owner)
+            yield AssumptionCode.HOST_BOND.assumption(file=str(plan.file), reason=reason)
+    switches = {link.b[0] for link in plan.links if link.a[0] == bond.far_end.device}
+    transit = {link.a for link in plan.links if not plan.switch(link.a[0]).is_bond}
+    transit |= {link.b for link in plan.links if link.a in transit}
+    for action in plan.actions if len(switches) > 1 else ():
+        ends = (*action.ends, *action.blocked_ends, *(entry.end for entry in action.impaired))
+        if action.partitions or any((end.device, end.port) in transit for end in ends):
+            reason = _OTHER_PATH.format(mode=bond.options.mode, owner=bond.owner)
+            yield AssumptionCode.HOST_BOND.assumption(file=str(plan.file), line=action.line, reason=reason)
+            break
+
+
+def _receivers_without_address(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:
+    """Yield an assumption for each node that must receive IPv4 multicast while its address is removed."""
+    specified: set[str] = set()
+    for name, node in variant.scenario.network.nodes.items():
+        if node.rp_filter is not None:
+            specified.update(names.several.get(name, (name,)))
+    for index, action in enumerate(plan.actions):
+        if action.kind is not ActionKind.REMOVE_ADDRESS or plan.host(action.target).owner in specified:
+            continue
+        later = (other for other in plan.actions[index:] if other.target == action.target)
+        ends = (other.at_s for other in later if other.kind in {ActionKind.ADD_ADDRESS, ActionKind.BOOT})
+        until_s = next(ends, math.inf)
+        for expectation in plan.expectations:
+            subject = getattr(expectation, "subject", None)
+            if subject is None or (
+                isinstance(expectation, ExpectDelivery) and expectation.loss_at_least == 1
+            ):
+                continue
+            overlaps = subject.from_s < until_s and action.at_s < subject.until_s
+            if overlaps and _checks_socket(plan, subject, action.target):
+                reason = _NO_ADDRESS.format(action.target)
+                yield AssumptionCode.HOST_SETTING.assumption(
+                    file=str(plan.file), line=action.line, reason=reason
+                )
+
+
+def _checks_socket(plan: Plan, subject: Subject, host: str) -> bool:
+    """Return whether an expectation checks the IPv4 multicast that a host's socket receives."""
+    if subject.audience is not Audience.MEMBERS and host not in subject.names:
+        return False
+    joined = {item.stream for item in plan.actions if item.kind is ActionKind.JOIN and item.target == host}
+    for stream in map(plan.stream, subject.streams):
+        is_member = host in stream.receivers or stream.number in joined
+        if is_member and stream.cast is Cast.MULTICAST and stream.group.version == 4:
+            return subject.senders != (host,)
+    return False

@@ -1,0 +1,180 @@
+"""The model delivers what Linux delivers, or has an assumption about the cause of a possible difference."""
+
+from pathlib import Path
+
+import pytest
+from multicast_harness._internal.analysis.verdicts.model import Status
+from multicast_harness._internal.engine.batch.repetitions import with_repetitions
+from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.plan.build import build_all
+
+from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text
+from support.tables import row
+
+CHAIN = "links: [[br1, br2]], nodes: {src: {on: br1}, rx: {count: 2, on: br2}}"
+QUERYING_CHAIN = f"switches: {{br1: {{querier: on}}, br2: {{}}}}, {CHAIN}"
+STP = "stp: {mode: stp, forward_delay: 4s, max_age: 6s}"
+TREE = f"spanning_tree: on, switches: {{br1: {{querier: on, {STP}}}, br2: {{{STP}}}}}, {CHAIN}"
+FLAP = "{at: 50s, link_down: [br1, br2]}, {at: 70s, link_up: [br1, br2]}"
+IPV4, IPV6 = "group: 239.1.1.1", 'group: "ff15::77"'
+ALL = "deliver: feed, result: all"
+
+
+def predicted(text):
+    (plan,) = build_all(Path("case.scenario.yaml"), text=text)
+    return predict(plan).outcome
+
+
+def doubts_of(network, stream, timeline, expectation):
+    """Return the causes, or else the codes, of a strict pass's assumptions."""
+    outcome = predicted(f"""
+        scenario: A reduced case
+        duration: 420s
+        network: {{{network}}}
+        traffic: {{feed: {{{stream}, senders: src, receivers: rx}}}}
+        timeline: [{timeline}]
+        expect: [{{{expectation}}}]
+    """)
+    assert outcome.status is Status.PASSED
+    return {item.parameter("cause") or item.code.value for item in with_repetitions(outcome).assumptions}
+
+
+@pytest.mark.parametrize("name", KERNEL_CASES)
+def test_model_delivers_what_the_kernel_delivers(name):
+    outcome = predicted(scenario_text(name))
+    assert outcome.error is None
+    assert [verdict.got for verdict in outcome.verdicts if verdict.status is not Status.PASSED] == []
+
+
+@pytest.mark.parametrize(
+    ("network", "stream", "timeline", "expectation", "expected"),
+    [
+        row("healthy bridges", QUERYING_CHAIN, IPV4, "", ALL, set()),
+        row(
+            "late timers after one lost query",
+            QUERYING_CHAIN,
+            IPV4,
+            "{at: 140s, silence: {between: [br1, br2]}}, {at: 180s, restore: {between: [br1, br2]}}",
+            f"{ALL}, from: 330s, until: 400s",
+            {"bridge-timer"},
+        ),
+        row("link returns", QUERYING_CHAIN, IPV4, FLAP, f"{ALL}, from: 120s", set()),
+        row(
+            "link returns between two queriers",
+            QUERYING_CHAIN.replace("br2: {}", "br2: {querier: on}"),
+            IPV4,
+            FLAP,
+            f"{ALL}, from: 120s",
+            {"bridge-timer"},
+        ),
+        row(
+            "restart leaves an MLD group",
+            QUERYING_CHAIN,
+            IPV6,
+            "{at: 53s, restart_switch: br2}",
+            f"{ALL}, from: 80s, until: 140s",
+            {"bridge-timer"},
+        ),
+        row(
+            "restart leaves no IGMP group",
+            QUERYING_CHAIN,
+            IPV4,
+            "{at: 53s, restart_switch: br2}",
+            f"{ALL}, from: 80s, until: 140s",
+            set(),
+        ),
+        row(
+            "MLDv1 host restarts",
+            QUERYING_CHAIN.replace("count: 2", "mld_version: 1"),
+            IPV6,
+            "{at: 53s, restart_node: rx}",
+            f"{ALL}, from: 55s",
+            {"bridge-timer"},
+        ),
+        row("steady tree", TREE, IPV4, "", ALL, set()),
+        row("link of a tree returns", TREE, IPV4, FLAP, f"{ALL}, from: 120s", {"bridge-timer"}),
+        row(
+            "queries in a tree",
+            TREE,
+            IPV4,
+            "",
+            "queries: rx, from: 40s, until: 99s, count: 0",
+            {"bridge-timer"},
+        ),
+        row(
+            "restart in a tree",
+            TREE.replace("querier: on, ", ""),
+            IPV4,
+            "{at: 53s, restart_switch: br2}",
+            ALL,
+            {"tree-reconvergence"},
+        ),
+        row(
+            "power cycle in a tree",
+            TREE.replace("querier: on, ", ""),
+            IPV4,
+            "{at: 53s, power_off: br2}, {at: 60s, power_on: br2}",
+            f"{ALL}, from: 120s",
+            set(),
+        ),
+    ],
+)
+def test_race_of_a_linux_bridge_is_an_assumption(network, stream, timeline, expectation, expected):
+    assert doubts_of(network, stream, timeline, expectation) == expected
+
+
+@pytest.mark.parametrize(("forced", "expected"), [("igmp_version: 2", {"older-report"}), ("", set())])
+def test_older_host_beside_a_member_with_sources_is_an_assumption(forced, expected):
+    network = (
+        "switches: {br1: {querier: on, source_filtering: on}}, "
+        f"nodes: {{src: {{on: br1}}, rx: {{on: br1}}, late: {{on: br1, {forced}}}}}"
+    )
+    join = "{at: 50s, join: {node: late, stream: feed}}"
+    assert doubts_of(network, "group: 232.1.1.1, source_specific: on", join, ALL) == expected
+
+
+@pytest.mark.parametrize(
+    ("mode", "bonded", "stream", "timeline", "expected"),
+    [
+        row("alb sender", "balance-alb", "src", IPV4, "", {"host-bond"}),
+        row("alb receiver of IPv4", "balance-alb", "rx", IPV4, "", set()),
+        row("alb receiver of IPv6", "balance-alb", "rx", IPV6, "", {"host-bond"}),
+        row("tlb sender", "balance-tlb", "src", IPV4, "", set()),
+        row(
+            "fault behind a member", "balance-tlb", "src", IPV4, "{at: 9s, link_down: [a, b]}", {"host-bond"}
+        ),
+        row("active-backup", "active-backup", "src", IPV4, "{at: 9s, link_down: [a, b]}", set()),
+    ],
+)
+def test_traffic_on_a_standby_member_is_an_assumption(mode, bonded, stream, timeline, expected):
+    other = "rx" if bonded == "src" else "src"
+    network = (
+        "switches: {a: {profile: unmanaged}, b: {profile: unmanaged}}, links: [[a, b]], "
+        f"nodes: {{{bonded}: {{bond: {{mode: {mode}, on: [a, b]}}}}, {other}: {{on: a}}}}"
+    )
+    assert doubts_of(network, stream, timeline, ALL) == expected
+
+
+def test_balance_alb_uplink_of_a_bridge_is_an_assumption():
+    network = (
+        "switches: {a: {profile: unmanaged}}, nodes: {src: {on: br}, rx: {on: br}}, "
+        "bridges: {br: {snooping: off, bond: {mode: balance-alb, on: [a, a]}}}"
+    )
+    assert doubts_of(network, IPV4, "", f"{ALL}, duplicates: 0") == {"host-bond"}
+
+
+@pytest.mark.parametrize(
+    ("setting", "stream", "expectation", "expected"),
+    [
+        row("unspecified filter", "", IPV4, ALL, {"host-setting"}),
+        row("no filter", "rp_filter: 0", IPV4, ALL, set()),
+        row("IPv6", "", IPV6, ALL, set()),
+        row("before the fault", "", IPV4, f"{ALL}, until: 10s", set()),
+        row("after the fault", "", IPV4, f"{ALL}, from: 21s", set()),
+    ],
+)
+def test_reception_without_an_address_depends_on_rp_filter(setting, stream, expectation, expected):
+    receiver = f"{{nics: {{eth0: {{on: a}}}}, {setting}}}"
+    network = f"switches: {{a: {{profile: unmanaged}}}}, nodes: {{src: {{on: a}}, rx: {receiver}}}"
+    timeline = "{at: 10s, remove_address: rx}, {at: 20s, add_address: rx}"
+    assert doubts_of(network, stream, timeline, expectation) == expected
