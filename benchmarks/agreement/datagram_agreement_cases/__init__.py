@@ -1,0 +1,1 @@
+"""The generator and the comparison of ``benchmarks/agreement/datagram_agreement.py``."""
