@@ -152,7 +152,7 @@ def _predict_differences(plan: Plan, reference: Deliveries) -> list[Difference]:
     return list(find_differences(_deliveries(History(prediction.records, plan)), reference))
 
 
-def concerns_cause(assumption: Assumption, plan: Plan, pair: str, *, is_systematic: bool) -> bool:
+def concerns_cause(assumption: Assumption, plan: Plan, pair: str, *, is_systematic: bool) -> bool:  # noqa: PLR0911
     """Return whether an assumption describes a mechanism that can cause a difference of this kind.
 
     The hosts' random delays cannot explain a difference that every seed has. Vendor defaults and the settings
@@ -160,11 +160,11 @@ def concerns_cause(assumption: Assumption, plan: Plan, pair: str, *, is_systemat
     bridge, the sender or the receiver, and if the assumption is not about the step of another device.
     """
     steps = [action for action in plan.actions if action.line == assumption.line]
+    on_path = {*pair.split(), *(switch.name for switch in plan.switches)}
     modes = set()
     for bond in plan.bonds:
-        is_on_path = bond.owner in pair.split() or any(item.name == bond.owner for item in plan.switches)
         is_balanced = bond.options.mode in _TRANSMIT_BALANCING
-        if is_on_path and (is_balanced or any(bond.owner in step.devices for step in steps)):
+        if bond.owner in on_path and (is_balanced or any(bond.owner in step.devices for step in steps)):
             modes.add(bond.options.mode)
     match assumption.code:
         case AssumptionCode.RANDOM_OUTCOME if assumption.parameter("cause") in {
@@ -172,6 +172,8 @@ def concerns_cause(assumption: Assumption, plan: Plan, pair: str, *, is_systemat
             "older-report",
         }:
             return any(switch.data_plane is DataPlane.LINUX_BRIDGE for switch in plan.switches)
+        case AssumptionCode.RANDOM_OUTCOME if assumption.parameter("cause") == "bond-return":
+            return any(bond.partner and bond.owner in on_path for bond in plan.bonds)
         case AssumptionCode.RANDOM_OUTCOME:
             return not is_systematic
         case AssumptionCode.HOST_BOND:

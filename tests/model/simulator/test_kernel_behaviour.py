@@ -18,6 +18,8 @@ TREE = f"spanning_tree: on, switches: {{br1: {{querier: on, {STP}}}, br2: {{{STP
 FLAP = "{at: 50s, link_down: [br1, br2]}, {at: 70s, link_up: [br1, br2]}"
 IPV4, IPV6 = "group: 239.1.1.1", 'group: "ff15::77"'
 ALL = "deliver: feed, result: all"
+RETURN = "{at: 100s, link_down: rx}, {at: %ds, link_up: rx}"
+NONE_BEFORE_THE_QUERY = "deliver: feed, from: 115s, until: 150s, result: none"
 
 
 def predicted(text):
@@ -153,6 +155,29 @@ def test_traffic_on_a_standby_member_is_an_assumption(mode, bonded, stream, time
         f"nodes: {{{bonded}: {{bond: {{mode: {mode}, on: [a, b]}}}}, {other}: {{on: a}}}}"
     )
     assert doubts_of(network, stream, timeline, ALL) == expected
+
+
+@pytest.mark.parametrize(
+    ("mode", "stream", "timeline", "expectation", "is_doubted"),
+    [
+        row("first report", "balance-xor", IPV4, "{at: 50s, restart_node: rx}", f"{ALL}, from: 51s", True),
+        row(
+            "repeated report", "balance-xor", IPV4, "{at: 50s, restart_node: rx}", f"{ALL}, from: 61s", False
+        ),
+        row("query as LACP converges", "802.3ad", IPV4, RETURN % 153, f"{ALL}, from: 170s", True),
+        row("query afterwards", "802.3ad", IPV4, RETURN % 150, f"{ALL}, from: 170s", False),
+        row("early MLD report", "802.3ad", IPV6, RETURN % 110, NONE_BEFORE_THE_QUERY, True),
+        row("no IGMP report", "802.3ad", IPV4, RETURN % 110, NONE_BEFORE_THE_QUERY, False),
+    ],
+)
+def test_message_that_crosses_a_returning_bond_is_an_assumption(
+    mode, stream, timeline, expectation, is_doubted
+):
+    network = (
+        "switches: {br: {}}, routers: {r: {on: br, mld_querier: on}}, "
+        f"nodes: {{src: {{on: br}}, rx: {{bond: {{mode: {mode}, on: [br, br]}}}}}}"
+    )
+    assert ("bond-return" in doubts_of(network, stream, timeline, expectation)) == is_doubted
 
 
 def test_balance_alb_uplink_of_a_bridge_is_an_assumption():

@@ -42,7 +42,7 @@ from multicast_harness._internal.plan.workloads.probe_replies import all_reply_s
 from multicast_harness._internal.scenario.profiles import DataPlane
 from ..defaults.vendor_defaults import Domain, Evaluated
 from ..pairs import Pair, select
-from .bridge_races import depends_on_bridge_race, may_omit_older_member
+from .kernel_races import depends_on_bond_return, depends_on_bridge_race, may_omit_older_member
 from .report_times import DelayedUpdate, delayed_updates
 
 HEAVY_LOSS = 0.05
@@ -68,6 +68,8 @@ _REASONS = {
     "late-renewal": "the membership interval is so close to the query interval that the random delay of a "
     "response decides whether a membership expires",
     "bridge-timer": "the timers of a real Linux bridge can expire late, or restart when a link changes",
+    "bond-return": "a query or report crosses a bond just as the bond starts to work again, so it may or may "
+    "not arrive",
     "older-report": "a Linux bridge that tracks sources withholds them from a port that joins with an older "
     "IGMP or MLD version, unless another port requests them afterwards",
     "suppression": "the host that answers a query first suppresses the reports of the others, so a switch "
@@ -133,6 +135,9 @@ class RandomOutcomes:
                 causes.append("bridge-timer")
             if may_omit_older_member(self._history, evaluated, domain):
                 causes.append("older-report")
+            needs_loss = _first_required_loss_s(self._plan, expectation) is not None
+            if depends_on_bond_return(self._history, evaluated, domain, needs_loss=needs_loss):
+                causes.append("bond-return")
             if isinstance(expectation, ExpectQueries) and expectation.group and _may_omit_leave(domain):
                 causes.append("last-reporter")
             causes += self._response_races(expectation, evaluated, domain)

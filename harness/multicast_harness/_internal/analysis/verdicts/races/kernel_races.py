@@ -1,15 +1,17 @@
-"""Races in Linux bridges that the model decides in one way, and a real kernel can decide in another."""
+"""Races in Linux bridges and bonds, which a real kernel can decide differently from the model."""
 
 from __future__ import annotations
 
 from multicast_harness._internal.analysis.observations.history import History
-from multicast_harness._internal.analysis.observations.model import TableUpdate
+from multicast_harness._internal.analysis.observations.model import Igmp, TableUpdate
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.plan.types.model import Action, ActionKind, Plan
 from ..defaults.vendor_defaults import Domain, Evaluated
 
-_MLDV1_REPEAT_S = 10.0
-"""The longest time until a host repeats an unsolicited MLDv1 report."""
+_REPEAT_S = 10.0
+"""The longest time until a host repeats an unsolicited IGMPv2 or MLDv1 report."""
+_NEGOTIATION_MARGIN_S = 0.5
+"""The time by which the duration of an LACP negotiation varies."""
 
 
 def depends_on_bridge_race(plan: Plan, evaluated: Evaluated, domain: Domain) -> bool:
@@ -29,7 +31,7 @@ def depends_on_bridge_race(plan: Plan, evaluated: Evaluated, domain: Domain) -> 
             # An MLDv1 host reports at once, possibly before the bridge has noticed the carrier.
             host = plan.host(action.target)
             if host.switch in bridges and host.forced_version.get(Dialect.MLD) == 1:
-                effect_s = _MLDV1_REPEAT_S
+                effect_s = _REPEAT_S
         if effect_s and evaluated.from_s < action.at_s + effect_s:
             return True
     return False
@@ -62,5 +64,31 @@ def may_omit_older_member(history: History, evaluated: Evaluated, domain: Domain
             if not event.present:
                 del ports[event.port]
             if any(ports.values()) and not all(ports.values()):
+                return True
+    return False
+
+
+def depends_on_bond_return(
+    history: History, evaluated: Evaluated, domain: Domain, *, needs_loss: bool
+) -> bool:
+    """Return whether a query or report can cross an aggregated bond just as the bond starts to work again."""
+    if not any(switch.snoops for switch in domain.switches.values()):
+        return False
+    bonds = [bond for bond in history.plan.bonds if bond.partner is not None]
+    static = {bond.end.device for bond in bonds if not bond.options.runs_lacp} & evaluated.receivers
+    for action in domain.actions:
+        # The bond has no member until its monitor has run, so it loses the node's first report.
+        is_restart = action.kind is ActionKind.RESTART_NODE and action.target in static
+        if is_restart and evaluated.from_s < action.at_s + _REPEAT_S:
+            return True
+        block = action.block
+        if action.kind is not ActionKind.SILENCE or block is None or not block.is_only_negotiation:
+            continue
+        if needs_loss and domain.dialect is Dialect.MLD and domain.withheld:
+            return True  # The reports that the new carrier triggers can pass before LACP has converged.
+        assert block.until_s is not None
+        for event in history.switches.until(block.ends[0].device, block.until_s + _NEGOTIATION_MARGIN_S):
+            is_query = isinstance(event, Igmp) and event.what == "query" and not event.sent
+            if is_query and event.at_s > block.until_s - _NEGOTIATION_MARGIN_S:
                 return True
     return False
