@@ -68,10 +68,14 @@ def memberships(folder, protocol, backend, *settings):
     return found
 
 
+def is_changed_by_host_tracking(state, record):
+    """Return whether the result depends on the host tracking of fast leave, which is not emulated."""
+    return state.startswith("exclude") and record in {"is-include", "to-include", "allow"}
+
+
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-@pytest.mark.parametrize(
-    ("setting", "source_filtering"), [*product(SETTINGS, ["off"]), ("own querier", "on")]
-)
+@pytest.mark.parametrize("source_filtering", ["on", "off"])
+@pytest.mark.parametrize("setting", SETTINGS)
 def test_group_records_have_the_same_effect_as_in_the_kernel(
     tmp_path, monkeypatch, protocol, source_filtering, setting
 ):
@@ -79,6 +83,8 @@ def test_group_records_have_the_same_effect_as_in_the_kernel(
     results = []
     for backend, emulated in (("virtual", "off"), ("virtual", "on"), ("model", "off")):
         found = memberships(tmp_path, protocol, backend, setting, source_filtering, emulated)
+        if (setting, source_filtering) == ("fast leave", "on"):
+            found = {key: value for key, value in found.items() if not is_changed_by_host_tracking(*key[:2])}
         results.append(found)
     kernel, emulation, model = results
     assert ("no member", "is-exclude", "a", 20.5) in kernel

@@ -20,7 +20,7 @@ from ..wire.membership import Address, GroupRecord, RecordType
 from .causes import CauseKind, TableChangeCause, caused_by
 from .deadlines import deadline_after
 from .dialect import can_have_members, source_specific
-from .effects import Effect, TableChange
+from .effects import Effect, FilterMode, TableChange
 from .intents import Intent, intent_of
 from .membership import CachedEntry, Entry, MembershipTable, Queries
 from .querier import Querier
@@ -234,6 +234,9 @@ class MemberLearning:
         until_s = deadline_after(now, self._config.membership_interval_s)
         changes, queries = self.table.record(entry, kind, sources, until_s, _report_cause(source))
         effects: list[Effect] = [*self._forget_older_hosts(changes)]
+        accepted = self.table.filter_of(entry)
+        if self._config.is_linux_bridge and sources and accepted and accepted.mode is FilterMode.EXCLUDE:
+            return effects + self._query(entry, queries, now)  # fast leave does not apply here
         return effects + self._follow_up(entry, queries, source, now)
 
     def _join(
@@ -290,10 +293,14 @@ class MemberLearning:
         return self._query(entry, queries, now)
 
     def _query(self, entry: Entry, queries: Queries, now: float) -> list[Effect]:
+        config = self._config
+        lowered_s = now + config.last_member_count * config.last_member_interval_s
+        if config.is_linux_bridge and config.source_filtering:
+            # It lowers the timers even if it sends no query (__grp_src_query_marked_and_rexmit).
+            self.table.shorten_sources(entry, queries.sources, lowered_s)
         if self.querier is None:
-            if self._config.leave_without_querier and self.no_querier_known and queries.group:
-                config = self._config
-                self.table.shorten(entry, now + config.last_member_count * config.last_member_interval_s)
+            if config.leave_without_querier and self.no_querier_known and queries.group:
+                self.table.shorten(entry, lowered_s)
             return []
         effects: list[Effect] = []
         until_s = now + self.querier.config.last_member_time_s
