@@ -203,3 +203,8 @@ def test_reception_without_an_address_depends_on_rp_filter(setting, stream, expe
     network = f"switches: {{a: {{profile: unmanaged}}}}, nodes: {{src: {{on: a}}, rx: {receiver}}}"
     timeline = "{at: 10s, remove_address: rx}, {at: 20s, add_address: rx}"
     assert doubts_of(network, stream, timeline, expectation) == expected
+
+
+def test_join_without_a_route_is_explained():
+    text = scenario_text("join needs a route").replace("result: none", "result: all")
+    assert "was down or had no address" in predicted(text).verdicts[0].cause

@@ -129,9 +129,13 @@ def _join_error(case: TracedDatagram) -> str:
             f'could not join {case.group}: its "linux" commands left it without its address, or set a limit'
         )
     most = case.network.hosts[case.receiver].most_memberships
-    if case.stream.group.version == 6 or _count_groups(case) < most:
-        return f"could not join {case.group} because the kernel returned an error: {error}"
-    return f"could not join {case.group} because {describe_group_limit(most)}"
+    if error == "ENODEV":
+        reason = "its interface was down or had no address at that time"
+    elif case.stream.group.version == 6 or _count_groups(case) < most:
+        reason = f"the kernel returned an error: {error}"
+    else:
+        reason = describe_group_limit(most)
+    return f"could not join {case.group} because {reason}"
 
 
 def _count_groups(case: TracedDatagram) -> int:
