@@ -180,6 +180,20 @@ def test_message_that_crosses_a_returning_bond_is_an_assumption(
     assert ("bond-return" in doubts_of(network, stream, timeline, expectation)) == is_doubted
 
 
+@pytest.mark.parametrize(
+    ("bridge", "snooping", "resend", "is_assumed"),
+    [("br", "on", 1, True), ("rx-br", "on", 1, False), ("br", "off", 1, False), ("br", "on", 0, False)],
+)
+def test_reports_of_a_guest_after_a_failover_are_an_assumption(bridge, snooping, resend, is_assumed):
+    network = (
+        f"switches: {{a: {{snooping: {snooping}, querier: on}}}}, "
+        f"nodes: {{src: {{on: a}}, rx: {{on: {bridge}}}}}, "
+        f"bridges: {{{bridge}: {{bond: {{mode: active-backup, on: [a, a], resend_igmp: {resend}}}}}}}"
+    )
+    doubts = doubts_of(network, IPV4, f"{{at: 60s, link_down: {bridge}.eno1}}", f"{ALL}, from: 300s")
+    assert ("host-bond" in doubts) is is_assumed
+
+
 def test_balance_alb_uplink_of_a_bridge_is_an_assumption():
     network = (
         "switches: {a: {profile: unmanaged}}, nodes: {src: {on: br}, rx: {on: br}}, "

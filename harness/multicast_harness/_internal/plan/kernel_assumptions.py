@@ -11,6 +11,7 @@ from ..scenario.profiles import DataPlane
 from ..scenario.sections.bonds import BondMode
 from .resolve.device_names import chassis_of
 from .resolve.names import Names
+from .snooping_settings import snooping_configurations
 from .types.bonds import PlanBond
 from .types.model import ActionKind, Audience, Cast, ExpectDelivery, ExpectQueries, Plan, PlanStream, Subject
 from .workloads.probe_replies import all_reply_streams
@@ -31,6 +32,11 @@ _OTHER_PATH = (
     "the {mode} bond of {owner} is assumed to use only its active member, but Linux also sends through the "
     "switches of the other members, whose paths this step can affect"
 )
+_GUEST_REPORTS = (
+    "{node} is assumed to resend its reports after a failover of the bond of {bridge}, but Linux does so "
+    'only for the host that has the bridge; set "resend_igmp: 0" for guests, or name the bridge NODE-NAME '
+    "after its host"
+)
 _NO_ADDRESS = (
     "{} is assumed to receive IPv4 multicast while it has no address, but the rp_filter that systemd enables "
     'drops it; define the interface under "nics" and set "rp_filter"'
@@ -47,6 +53,7 @@ def kernel_assumptions(variant: LoadedVariant, plan: Plan, names: Names) -> Iter
     for bond in plan.bonds:
         if bond.options.mode in {BondMode.BALANCE_TLB, BondMode.BALANCE_ALB}:
             yield from _transmit_balancing(plan, bond, multicast)
+    yield from _guest_reports(plan, multicast)
     yield from _receivers_without_address(variant, plan, names)
 
 
@@ -80,11 +87,8 @@ def _tree_queries(plan: Plan, with_stp: set[str], *, has_multicast: bool) -> Ite
         return
     in_tree = with_stp & {chassis_of(device) for link in plan.links for device, _ in (link.a, link.b)}
     in_tree.update(chassis_of(end.device) for action in plan.actions for end in action.blocked_ends)
-    behaviours = [(switch.name, switch.behaviour) for switch in plan.switches]
-    behaviours += [(action.target, action.behaviour) for action in plan.actions]
-    for name, behaviour in behaviours:
-        queries = any(config.is_linux_bridge and config.effective_querier() for config in behaviour.values())
-        if queries and chassis_of(name) in in_tree:
+    for name, config in snooping_configurations(plan):
+        if config.is_linux_bridge and config.effective_querier() and chassis_of(name) in in_tree:
             yield AssumptionCode.RANDOM_OUTCOME.assumption(
                 file=str(plan.file), reason=_TREE_QUERIES.format(chassis_of(name)), cause="bridge-timer"
             )
@@ -110,6 +114,27 @@ def _transmit_balancing(plan: Plan, bond: PlanBond, multicast: list[PlanStream])
             reason = _OTHER_PATH.format(mode=bond.options.mode, owner=bond.owner)
             yield AssumptionCode.HOST_BOND.assumption(file=str(plan.file), line=action.line, reason=reason)
             break
+
+
+def _guest_reports(plan: Plan, multicast: list[PlanStream]) -> Iterator[Assumption]:
+    """Yield an assumption for each bridge whose possible guests resend their reports after a failover."""
+    bonded = {bond.end.device for bond in plan.bonds}
+    snooping = {name for name, config in snooping_configurations(plan) if config.snooping}
+    members = {name for stream in multicast for name in stream.receivers}
+    members.update(action.target for action in plan.actions if action.kind is ActionKind.JOIN)
+    members -= bonded
+    doubted: set[str] = set()
+    for action in plan.actions:
+        if action.kind is not ActionKind.REPORT_AGAIN or action.target not in members:
+            continue
+        host = plan.host(action.target)
+        bridge = chassis_of(host.switch)
+        if host.switch not in bonded or bridge.startswith(f"{host.owner}-") or bridge in doubted:
+            continue
+        if snooping - {host.switch}:
+            doubted.add(bridge)
+            reason = _GUEST_REPORTS.format(node=host.owner, bridge=bridge)
+            yield AssumptionCode.HOST_BOND.assumption(file=str(plan.file), line=action.line, reason=reason)
 
 
 def _receivers_without_address(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:

@@ -12,9 +12,9 @@ from dataclasses import replace
 from itertools import product
 
 from multicast_harness._internal.analysis.verdicts.model import Status, Verdict
-from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.plan.snooping_settings import snooping_configurations
 from multicast_harness._internal.plan.types.model import Cast, Plan
 from multicast_harness._internal.plan.workloads.probe_replies import all_reply_streams
 from ..runner.backends import MODEL

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from multicast_harness._internal.analysis.observations.model import Record, TableUpdate
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.snooping_config import SnoopingConfig
+from multicast_harness._internal.plan.snooping_settings import snooping_configurations
 from multicast_harness._internal.plan.steps.frame_paths import FramePaths
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import (
@@ -29,7 +30,6 @@ from multicast_harness._internal.plan.types.model import (
 from multicast_harness._internal.plan.types.tools import PlanTool
 from ..host_load import end_time_s
 from ..paths import networks_until
-from ..races.random_outcomes import snooping_configurations
 from .vendor_defaults import EXACT_RULES
 
 _INDIRECT_ACTIONS = frozenset({ActionKind.PAUSE, ActionKind.RECONFIGURE, ActionKind.CHANGE_OVER})

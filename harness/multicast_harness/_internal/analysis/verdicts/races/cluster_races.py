@@ -22,6 +22,7 @@ from multicast_harness._internal.analysis.observations.model import (
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.quorum.qdevice import START_AFTER_S
 from multicast_harness._internal.net.protocols.totem.effects import GatherReason
+from multicast_harness._internal.plan.snooping_settings import snooping_configurations
 from multicast_harness._internal.plan.types.impairment import FrameKind
 from multicast_harness._internal.plan.types.model import ActionKind, Expectation, ExpectCluster
 from multicast_harness._internal.plan.types.tools import PlanTool
@@ -33,7 +34,7 @@ from ..cluster_periods import evaluate_cluster_expectation
 from ..filters.tokens import has_stateful_token_filter
 from ..host_load import end_time_s
 from ..model import Status, Verdict
-from .random_outcomes import HEAVY_LOSS, lossy_periods, snooping_configurations
+from .random_outcomes import HEAVY_LOSS, lossy_periods
 
 _DETECTION_TOKENS = 2.2
 """The token timeout plus the default consensus timeout, in token timeouts."""

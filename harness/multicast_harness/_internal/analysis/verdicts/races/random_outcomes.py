@@ -22,6 +22,7 @@ from multicast_harness._internal.net.protocols.snooping_config import (
     RelayTo,
     SnoopingConfig,
 )
+from multicast_harness._internal.plan.snooping_settings import snooping_configurations
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment, physical_link
 from multicast_harness._internal.plan.types.model import (
     ActionKind,
@@ -93,16 +94,6 @@ def lossy_periods(plan: Plan) -> Iterator[tuple[Impairment, float, float]]:
                 if 0 < impairment.effective_loss < 1:
                     yield impairment, at_s, next_change_s.get(end.end, math.inf)
             next_change_s[end.end] = at_s
-
-
-def snooping_configurations(plan: Plan) -> list[tuple[str, SnoopingConfig]]:
-    """Return every snooping configuration of a run, with the name of its switch."""
-    configurations: list[tuple[str, SnoopingConfig]] = []
-    for switch in plan.switches:
-        configurations += [(switch.name, config) for config in switch.behaviour.values()]
-    for action in plan.actions:
-        configurations += [(action.target, config) for config in action.behaviour.values()]
-    return configurations
 
 
 class RandomOutcomes:

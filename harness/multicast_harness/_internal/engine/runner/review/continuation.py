@@ -10,11 +10,11 @@ from functools import cached_property
 
 from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.model import Record
-from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.controls import with_duration
+from multicast_harness._internal.plan.snooping_settings import snooping_configurations
 from multicast_harness._internal.plan.types.model import Cast, Plan
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from ..predict import predict_or_interrupt

@@ -15,10 +15,10 @@ from multicast_harness._internal.analysis.observations.phrases import format_tim
 from multicast_harness._internal.analysis.observations.switch_log import Tables, protocol_of
 from multicast_harness._internal.analysis.verdicts.judge import judge_expectation
 from multicast_harness._internal.analysis.verdicts.model import Status
-from multicast_harness._internal.analysis.verdicts.races.random_outcomes import snooping_configurations
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.net.protocols.effects import Unregistered
 from multicast_harness._internal.net.protocols.snooping_config import FloodUntil
+from multicast_harness._internal.plan.snooping_settings import snooping_configurations
 from multicast_harness._internal.plan.types.model import (
     UNBOUNDED,
     Cast,
