@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 
 from multicast_harness._internal.analysis.verdicts.model import FencingState, NodeFencing
@@ -14,7 +14,7 @@ from multicast_harness._internal.emit.rollout import igmpv3_commands, short_resp
 from multicast_harness._internal.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
-from multicast_harness._internal.errors import HarnessError
+from multicast_harness._internal.errors import HarnessError, ScenarioError
 from multicast_harness._internal.ingest.draft.model import ScenarioValue
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
@@ -37,6 +37,7 @@ GUESSED_HOSTS = (
     "port descriptions, a neighbour table or a cabling file"
 )
 """The doubt about a comparison that ``harms_only_guessed_hosts``. It follows the name of the VLAN."""
+_ALTERNATIVES_PER_FAILURE = 24
 _TOLERANCE_S = 30
 """The number of seconds by which an existing outage may lengthen without counting as a regression.
 
@@ -159,6 +160,25 @@ class NetworkComparison:
         custom = one_hour_scenario(self.network.today.draft).profiles
         custom |= one_hour_scenario(self.network.planned.draft).profiles
         return AlternativeSearch(baseline, evaluate, custom, campaign).run(limit, "the result")
+
+    def deciding_default(self, campaign: Batch) -> Assumption | None:
+        """Return an unverified vendor default whose alternative avoids the regression, or None."""
+        failed = next(difference for difference in self.differences if difference.worse)
+        if failed.planned.unicast_losses:
+            return None
+
+        def evaluate(profiles: Profiles) -> Evaluation:
+            run = _Run(replace(self.network.planned, profiles=profiles), failed.planned.restarted)
+            with suppress(ScenarioError, ValueError):  # The configuration contradicts these values.
+                (result,) = _simulate([run], campaign)
+                if not _regressions(self.network, failed.today, result):
+                    return Evaluation(("the loss does not occur",), ())
+            return baseline
+
+        baseline = Evaluation(("the loss occurs",), failed.planned.defaults)
+        custom = one_hour_scenario(self.network.planned.draft).profiles
+        found = AlternativeSearch(baseline, evaluate, custom, campaign).run(_ALTERNATIVES_PER_FAILURE)
+        return next(iter(found.decisive), None)
 
     def _evaluation(self, *, can_fence: bool) -> Evaluation:
         """Describe the properties of the comparison that decide the exit code."""

@@ -23,6 +23,7 @@ from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.analysis.verdicts.defaults.switch_activity import replay
 from multicast_harness._internal.analysis.verdicts.paths import egress_ports
 from multicast_harness._internal.assumptions import Assumption
+from multicast_harness._internal.engine.batch.alternatives import named_profiles
 from multicast_harness._internal.engine.runner.predict import Prediction, predict
 from multicast_harness._internal.engine.runner.sensitivity import unknown_of, vendor_defaults
 from multicast_harness._internal.errors import ScenarioError
@@ -35,9 +36,9 @@ from multicast_harness._internal.plan.resolve.device_names import domain_name
 from multicast_harness._internal.plan.types.devices import FirewallCommand
 from multicast_harness._internal.plan.types.expected import ExpectQueries, Origin
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario import profiles
+from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.scenario.profiles.alternatives import alternatives, with_values
+from multicast_harness._internal.scenario.profiles.alternatives import alternatives, format_value, with_values
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.testing.trial import trial_scenario
 from .catalogue import multicast_group
@@ -68,7 +69,7 @@ class _Trial(NamedTuple):
 
 
 class _Alternative(NamedTuple):
-    """Another value for a setting of a built-in profile."""
+    """Another value for a setting of a built-in or custom profile."""
 
     profile: str
     setting: str
@@ -166,7 +167,7 @@ class MulticastDelivery:
             _, setting = unknown_of(assumption)
             if setting not in _FLOODING:
                 continue
-            for alternative in _alternatives(assumption):
+            for alternative in _alternatives(result.filtered_trial, assumption):
                 is_lost = _has_losses(result.filtered_trial, alternative)
                 if is_lost and (tested is None or not _has_losses(tested, alternative)):
                     return assumption
@@ -463,25 +464,26 @@ def _used_defaults(trial: _Trial) -> tuple[Assumption, ...]:
 def _deciding_default(trial: _Trial) -> Assumption | None:
     """Try the alternatives of each default that a simulation uses, until one of them ends all losses."""
     for assumption in _used_defaults(trial):
-        for alternative in _alternatives(assumption):
+        for alternative in _alternatives(trial, assumption):
             if _has_losses(trial, alternative) is False:
-                return assumption
+                value = f"{alternative.setting}: {format_value(alternative.value)}"
+                return assumption.with_parameters(**dict(assumption.parameters), reversed_by=value)
     return None
 
 
-def _alternatives(assumption: Assumption) -> list[_Alternative]:
+def _alternatives(trial: _Trial, assumption: Assumption) -> Iterator[_Alternative]:
     name, setting = unknown_of(assumption)
-    if name not in profiles.names():
-        return []  # The user has supplied this profile.
-    return [_Alternative(name, setting, value) for value in alternatives(profiles.load(name), setting)]
+    for profile in named_profiles(name, _scenario(trial).profiles).values():
+        yield from (_Alternative(name, setting, value) for value in alternatives(profile, setting))
 
 
 @lru_cache(maxsize=128)
 def _has_losses(trial: _Trial, alternative: _Alternative) -> bool | None:
     """Return whether multicast is lost with another vendor default, or None if that cannot be simulated."""
     name, setting, value = alternative
+    named = named_profiles(name, _scenario(trial).profiles)
     try:
-        plan = _plan(trial, {name: with_values(profiles.load(name), {setting: value})})
+        plan = _plan(trial, {key: with_values(profile, {setting: value}) for key, profile in named.items()})
     except (ScenarioError, ValueError):
         return None  # The configuration contradicts this value.
     prediction = predict(plan)
@@ -513,9 +515,13 @@ def _summarise(plan: Plan, prediction: Prediction, *, explains_losses: bool) -> 
     )
 
 
-def _plan(trial: _Trial, changed_profiles: Mapping[str, Profile] | None = None) -> Plan:
+def _scenario(trial: _Trial) -> LoadedVariant:
     traffic = {"corosync": trial.workload.traffic(trial.members)}
-    scenario = trial_scenario(f"network: {trial.network}", traffic, [], duration_s=HOUR_S, speed=100)
+    return trial_scenario(f"network: {trial.network}", traffic, [], duration_s=HOUR_S, speed=100)
+
+
+def _plan(trial: _Trial, changed_profiles: Mapping[str, Profile] | None = None) -> Plan:
+    scenario = _scenario(trial)
     if changed_profiles:
         scenario = scenario.with_profiles(changed_profiles)
     plan = trial.workload.apply(build(scenario), ())

@@ -142,7 +142,7 @@ class AlternativeSearch:
                 )
                 return Sensitivity(decisive=tuple(self._decisive), remarks=(remark,))
             self._try(changes)
-        if any(len(self._named(name)) > 1 for name, _ in self._seen):
+        if any(len(named_profiles(name, self._custom)) > 1 for name, _ in self._seen):
             return Sensitivity(decisive=tuple(self._decisive))  # these profiles were only changed together
         remarks = (f"{subject} holds for all alternatives {self._describe_open()}",) if self._open else ()
         return Sensitivity(decisive=tuple(self._decisive), harmless=tuple(self._open), remarks=remarks)
@@ -178,13 +178,8 @@ class AlternativeSearch:
 
     def _alternatives(self, unknown: Unknown) -> tuple[object, ...]:
         name, setting = unknown
-        choices = (alternatives(profile, setting) for profile in self._named(name).values())
+        choices = (alternatives(profile, setting) for profile in named_profiles(name, self._custom).values())
         return tuple(dict.fromkeys(value for values in choices for value in values))
-
-    def _named(self, name: str) -> Profiles:
-        """Return the profiles that have a name. A custom profile may have the name of another profile."""
-        found = {path: profile for path, profile in self._custom.items() if profile.name == name}
-        return found | ({name: profiles.load(name)} if name in profiles.names() else {})
 
     def _untried(self) -> Iterator[_Changes]:
         """Yield the smallest untried combination, and start again whenever the open values change."""
@@ -251,7 +246,7 @@ class AlternativeSearch:
         return {
             key: with_values(profile, values[name])
             for name in values
-            for key, profile in self._named(name).items()
+            for key, profile in named_profiles(name, self._custom).items()
         }
 
     def _describe_open(self) -> str:
@@ -263,6 +258,12 @@ class AlternativeSearch:
         tried = "; ".join(f"for {name}: {', '.join(settings)}" for name, settings in by_profile.items())
         condition = ", if the listed assumptions are right" if self._decisive else ""
         return f"that were tried {tried}{condition}"
+
+
+def named_profiles(name: str, custom: Profiles) -> Profiles:
+    """Return the profiles that have a name. A custom profile may have the name of another profile."""
+    found = {path: profile for path, profile in custom.items() if profile.name == name}
+    return found | ({name: profiles.load(name)} if name in profiles.names() else {})
 
 
 def _key(setting: str) -> str:

@@ -19,6 +19,7 @@ from multicast_harness._internal.changes.change_check.acceptance import (
 from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.changes.change_check.listings import assumption_lines, describe_change
 from multicast_harness._internal.changes.change_check.report import ChangeReport
+from multicast_harness._internal.changes.change_check.uncertain_failures import describe_deciding_default
 from multicast_harness._internal.changes.needs.assessment import NeedResult
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
@@ -32,6 +33,7 @@ from multicast_harness._internal.text import count, join_names
 from multicast_harness._internal.verdict import Decision, can_hide_failure, decide
 from ..procedures.ordering.assessments import assessment_of
 from . import runbook_text
+from .broken_needs import describe_broken_needs
 from .end_state import describe_failure, end_state_lines, is_viable
 from .rehearser import ProcedureTrial, RehearsalOutcome
 from .runbook import Runbook, RunbookStep, describe_stall
@@ -127,6 +129,8 @@ class Rehearsal:
     assumptions: tuple[Assumption, ...]
     doubts: tuple[str, ...] = ()
     """Clauses that name the missing input, or the limits of the lab, on which a failure may depend."""
+    deciding_default: Assumption | None = None
+    """The unverified vendor default with whose alternative the harmful step loses no multicast."""
     is_hypothetical: bool = False
     """Whether the steps were predicted for the answer to an open question with which they are harmless."""
     guessed_cabling: tuple[str, ...] = ()
@@ -316,10 +320,16 @@ class Rehearsal:
         if self.open_doubts:
             first, *others = self.open_doubts
             more = f" (and {len(others)} more)" if others else ""
+            more += self._broken_needs
             if self.end_state.is_strict and isinstance(first, Assumption):
                 return f"UNVERIFIED: --strict is set, and the result depends on this: {first.reason}{more}"
             return f"UNVERIFIED: {first.reason}{more}"
         return self._passed_verdict()
+
+    @property
+    def _broken_needs(self) -> str:
+        """The clauses that name the needs which the safe procedure leaves broken for a while."""
+        return "" if self.safe_runbook is None else describe_broken_needs(self.safe_runbook.trial)
 
     @property
     def headline(self) -> str:
@@ -331,15 +341,17 @@ class Rehearsal:
 
     def _failed_verdict(self, failure: str) -> str:
         verdict = "FAILED: " + "; ".join((failure, *self.doubts))
+        verdict += describe_deciding_default(self.deciding_default)
         offered = self.outcome.offered
         if offered is not None:
             method = "rehearsed" if offered.is_rehearsed else "predicted"
-            verdict += f". A safe procedure was {method}: {offered.procedure.title}"
+            verdict += f". A safe procedure was {method}: {offered.procedure.title}{self._broken_needs}"
         return verdict
 
     def _passed_verdict(self) -> str:
         runbook = self.runbook
         verdict = f"PASSED: in {count(len(runbook.steps), 'step')}, {_describe_success(runbook)}"
+        verdict += self._broken_needs
         for step in runbook.steps:
             deadline_s = step.result.deadline_s
             if deadline_s is not None:
@@ -353,6 +365,8 @@ class Rehearsal:
         limits = [item for item in self.open_doubts if item != NOT_YET_REHEARSED]
         if self.failure:
             yield f"The model predicts a failure: {self.failure}"
+        elif self._broken_needs:
+            yield f"The model predicts that quorum holds{self._broken_needs}."
         else:
             yield "The model predicts that no step is harmful."
         if limits:

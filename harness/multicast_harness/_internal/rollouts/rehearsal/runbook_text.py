@@ -13,6 +13,7 @@ from multicast_harness._internal.text import count, join_names
 from ..procedures.instructions.model import CommandBlock, CommandKind
 from ..procedures.instructions.shell import Preamble
 from ..procedures.instructions.switches import confirmations
+from .broken_needs import broken_needs
 from .runbook import Runbook, RunbookStep
 
 COMMANDS_NOT_RUN = "These commands were not run on any device, so review them before you enter them."
@@ -36,6 +37,10 @@ def overview_lines(runbook: Runbook, *, has_effects: bool) -> Iterator[str]:
         yield f"  {step.number}. {step.title}" + (f" (at {at_s} s)" if has_effects else "")
         for line in _effect_lines(step) if has_effects else _warning_lines(step):
             yield f"       {line}"
+        before = {need.name for need in broken_needs(runbook.trial, step.number - 1)}
+        titles = [need.title for need in broken_needs(runbook.trial, step.number) if need.name not in before]
+        if titles and runbook.has_commands:
+            yield f"       Then broken: {join_names(titles)}"
     if not runbook.has_commands:
         return
     if not runbook.steps:

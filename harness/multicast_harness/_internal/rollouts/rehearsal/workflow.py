@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import tempfile
+import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass, replace
@@ -12,6 +13,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.change_check.line_diff import BootDoubt, Unverified
 from multicast_harness._internal.changes.change_check.needs_check import CablingQuestion
 from multicast_harness._internal.changes.change_check.report import ChangeReport
+from multicast_harness._internal.changes.change_check.uncertain_failures import default_behind_outage
 from multicast_harness._internal.changes.needs.cablings.doubts import CablingDoubt
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
@@ -33,6 +35,7 @@ from ..procedures.ordering.steps import StepAction, final_state
 from ..procedures.ordering.syntax import StepParser
 from ..procedures.ordering.transients import LINK_RESTART_S
 from . import coverage, other_cablings
+from .broken_needs import storage_doubts
 from .end_state import end_state_report, is_left_to_lab, is_viable
 from .inputs import Rollout
 from .lab_daemon import describe_missing_ring
@@ -78,7 +81,7 @@ def run_rehearsal(
     """
     rollout = request.rollout
     lab = _choose_lab(request)
-    progress = ProgressReporter(on_progress)
+    progress = ProgressReporter(on_progress, is_real_time=lab.backend != backends.VIRTUAL)
     why_derived = _why_fencing_is_derived(rollout, lab.backend)
     request, rehearser, predicted = _predict(
         request, progress.announce, can_fence=not why_derived, is_virtual=lab.backend == backends.VIRTUAL
@@ -184,8 +187,8 @@ def _choose_lab(request: RehearsalRequest) -> _LabChoice:
 class ProgressReporter:
     """Reports the current activity, and adds the time that its lab still needs."""
 
-    def __init__(self, on_progress: Callable[[str], None]) -> None:
-        self._on_progress = on_progress
+    def __init__(self, on_progress: Callable[[str], None], *, is_real_time: bool = False) -> None:
+        self._on_progress, self._is_real_time = on_progress, is_real_time
         self._activity = ""
 
     def announce(self, activity: str) -> None:
@@ -198,7 +201,10 @@ class ProgressReporter:
         if isinstance(event, Progress):
             # A lab reports its time only with its records, and it can wait for minutes without any.
             left_s = max(event.of_s - event.at_s, 0)
-            self._on_progress(f"{self._activity}: at most {left_s:.0f} s of scenario time left")
+            remainder = f"at most {left_s:.0f} s of scenario time left"
+            if self._is_real_time:  # The time of day stays correct while the message is repeated.
+                remainder = time.strftime("ends at about %H:%M:%S", time.localtime(time.time() + left_s))
+            self._on_progress(f"{self._activity}: {remainder}")
 
 
 def _describe_abort(outcome: RehearsalOutcome, error: BaseException) -> Unverified:
@@ -223,6 +229,7 @@ def _result(
     is_hypothetical = doubt is not None and doubt.harmless is not None
     unknown_needs = [] if is_hypothetical else list(_unknown_needs(outcome.main, request.end_state))
     unapplied = (
+        *storage_doubts(outcome, rollout.parser),
         *gaps,
         *_unapplied(outcome, rollout.parser, rollout.source),
         *unknown_needs,
@@ -253,6 +260,9 @@ def _result(
         guessed_cabling=() if doubt is None else tuple(doubt.table_lines()),
         assumptions=tuple(dict.fromkeys((*mismatches, *_assumptions(request, trial, why_derived)))),
     )
+    if (number := outcome.main.harmful_step) is not None and is_viable(end_state):
+        state = outcome.main.results[number].slot.transition.after
+        rehearsal = replace(rehearsal, deciding_default=default_behind_outage(state))
     return rehearsal.with_obstacles()
 
 

@@ -56,7 +56,7 @@ def question_about_snooping(
     was_seen_working = bool(observed_pattern(old, site).holds)
     if changes_querier or (is_harmful and not was_seen_working):
         return None
-    default = _deciding_default(old)
+    default = deciding_default(old)
     if default is None:
         return None
     profile, setting = unknown_of(default)
@@ -68,14 +68,15 @@ def advice_for_working_site(old: SiteState) -> str:
     """Return the step for a user whose multicast works although snooping breaks it in the model, or ""."""
     if vlans_to_flood(old):
         return "if multicast works today, add --multicast works"
-    if _deciding_default(old) is not None:
+    if deciding_default(old) is not None:
         return "if multicast works today, measure the switch with mcast calibrate and add --profile"
     return ""
 
 
-def _deciding_default(old: SiteState) -> Assumption | None:
-    lost = lost_connections(old)
-    return MulticastDelivery(old).deciding_default(lost[0]) if lost else None
+def deciding_default(state: SiteState) -> Assumption | None:
+    """Return an unverified vendor default with whose alternative snooping loses no multicast, or None."""
+    lost = lost_connections(state)
+    return MulticastDelivery(state).deciding_default(lost[0]) if lost else None
 
 
 def question_about_flooding(old: SiteState, states: Iterable[SiteState]) -> SnoopingQuestion | None:

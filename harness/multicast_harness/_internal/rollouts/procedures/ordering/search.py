@@ -25,6 +25,7 @@ from .assessments import assessment_of
 from .config_versions import is_newer
 from .safety import Harm, predict_harm
 from .steps import Operation, RolloutStep, StepAction, StepTransition, perform
+from .storage import loses_storage
 from .syntax import CLUSTER_FW, SERVICES, StepParser, distribute
 
 _BASE_TRIALS, _TRIALS_PER_NODE = 200, 40
@@ -117,12 +118,18 @@ class OrderSearch:
         self._visited: set[frozenset[str]] = set()
         self._outsiders: frozenset[str] = frozenset()
         self._dead_end = Order()
+        self._keeps_storage_of: SiteState | None = None
 
     def run(self, start: SiteState) -> Order:
         """Return a safe order, or else the longest order that was tried."""
         assessment = assessment_of(start)
         self._outsiders = frozenset(start.running) - assessment.membership.quorate
-        transitions = self._extend(_PartialOrder(transitions=[], assessment=assessment))
+        empty = _PartialOrder(transitions=[], assessment=assessment)
+        transitions = self._extend(empty)
+        if transitions is not None and self._weighs_needs and loses_storage(start, transitions):
+            # The costs look only one unit ahead, so search again and rule out each loss of storage.
+            self._keeps_storage_of, self._visited = start, set()
+            transitions = self._extend(empty) or transitions
         if transitions is not None:
             return Order(transitions=transitions)
         harm = self._dead_end.harm or "no step leads to the new state"
@@ -200,6 +207,8 @@ class OrderSearch:
         fails = transition.is_impossible or transition.exited
         if self._ignores_harm and not fails:
             return None
+        if self._keeps_storage_of is not None and loses_storage(self._keeps_storage_of, [transition]):
+            return Harm(effect="running hosts lose their storage")
         return predict_harm(transition, before, after, self._outsiders)
 
     def _record_dead_end(self, transitions: list[StepTransition], harm: Harm, unit: _Unit) -> None:
