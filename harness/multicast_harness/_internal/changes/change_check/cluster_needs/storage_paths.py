@@ -122,4 +122,6 @@ def _link_problem(needs: NeedsCheck, node: str, before: NextHop, after: NextHop)
         return ""
     if any(edge.port.key in kept_ports for edge in candidates):
         return ""
+    if len(candidates) > 1:
+        return f"{after.interface} no longer reaches any of the ports that may lead to it"
     return f"{after.interface} no longer reaches {candidates[0].port.title}"
