@@ -109,6 +109,7 @@ def ping_timers(link: int):
     ("edits", "token_ms", "is_needed"),
     [
         row("the old ping timers exceed the new token timeout", [SECOND_LINK], 3000, True),
+        row("the ping timeout alone would fit, but not after the interval", [SECOND_LINK], 12000, True),
         row("they still fit", [SECOND_LINK], 19000, False),
         row("a single link has no failover", [], 3000, False),
         row("one link derives its timers", [SECOND_LINK, ping_timers(0)], 3000, True),
