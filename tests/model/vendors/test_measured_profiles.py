@@ -151,7 +151,7 @@ def test_check_names_the_alternative_that_avoids_a_regression(capsys: pytest.Cap
         (["rack1=cisco.profile.yaml"], "describes the platform cisco-nxos, but rack1 uses juniper-ex"),
         (["rack9=lab.profile.yaml"], 'no switch "rack9"; switches: rack1'),
         (["lab.profile.yaml", "other.profile.yaml"], "both apply to rack1"),
-        (["plain.profile.yaml"], "is not a measured profile"),
+        (["plain.profile.yaml"], "describes the platform cisco-nxos, but rack1 uses juniper-ex"),
         (["missing.profile.yaml"], "does not exist"),
         (["rack1.cfg"], "must end in .profile.yaml"),
     ],
@@ -159,6 +159,6 @@ def test_check_names_the_alternative_that_avoids_a_regression(capsys: pytest.Cap
 def test_unsuitable_profile_is_rejected(options: list[str], message: str) -> None:
     for name, base in (("lab", "juniper-ex"), ("other", "juniper-ex"), ("cisco", "cisco-nxos")):
         _profile(AS_SHIPPED, name, base)
-    Path("plain.profile.yaml").write_text("name: plain\ninherits: juniper-ex\n")
+    Path("plain.profile.yaml").write_text("name: plain\ninherits: cisco-nxos\n")
     with pytest.raises(ArgumentError, match=message):
         import_configurations(["rack1.cfg"], profile=options)

@@ -33,8 +33,8 @@ _SETTINGS: dict[str, dict[str, Any]] = {
     "profile": {
         "metavar": "[SWITCH=]FILE",
         "multiple": True,
-        "help": "Use a profile from mcast calibrate for this switch, or for all switches of its platform. "
-        "Can be repeated.",
+        "help": "Use a measured or hand-written profile for this switch, or for all switches of its "
+        "platform. Can be repeated.",
     },
     "fencing": {
         "type": click.Choice(FENCING_POLICIES),

@@ -1,4 +1,4 @@
-"""Use the profiles that ``mcast calibrate`` has measured in place of the built-in profiles of a draft.
+"""Use measured or hand-written profiles in place of the built-in profiles of a draft.
 
 A measurement shows one VLAN as it was configured, so a measured value may be the effect of a configuration
 line instead of a default. Such a value must not apply to another VLAN, or after the line has been removed.
@@ -121,9 +121,25 @@ def _read_measured(path: Path) -> Profile:
     if not profiles.is_file(path.name):
         raise ArgumentError(_PARAMETER, f"the name of the profile file {path} must end in {profiles.SUFFIX}")
     profile = profiles.read_profile(path)
-    if not profile.platform:
-        raise ArgumentError(_PARAMETER, f"{path} is not a measured profile; create one with mcast calibrate")
-    return profile
+    if profile.platform:
+        return profile
+    built_in = [name for name in profile.bases() if name in profiles.names()]
+    if not built_in:
+        raise ArgumentError(_PARAMETER, f'{path} names no platform; add "inherits" with a built-in profile')
+    # The platform is the most derived of the bases.
+    return replace(profile, platform=max(built_in, key=lambda name: len(profiles.load(name).bases())))
+
+
+def stated_values(own: MeasuredSwitch) -> Iterator[Assumption]:
+    """Yield an assumption for each value that the user has written by hand, even if it is marked verified."""
+    for origin in own.profile.provenance:
+        if profiles.is_file(origin.file) and not origin.measured:
+            yield AssumptionCode.INPUT_CHOICE.assumption(
+                file=origin.file,
+                line=origin.line,
+                text=f"{origin.setting}: {format_value(own.profile.value_of(origin.setting))}",
+                reason="this value was written by hand, and has not been measured",
+            )
 
 
 def _select_switches(
@@ -195,7 +211,7 @@ def _measured_settings(
     if "vlans" in settings:
         settings["vlans"] = {number: dict(vlan) for number, vlan in settings["vlans"].items()}
         entries = list(settings["vlans"].values())
-    return settings, list(_restore_defaults(name, entries, own))
+    return settings, [*stated_values(own), *_restore_defaults(name, entries, own)]
 
 
 def _restore_defaults(name: str, entries: list[dict[str, Any]], own: MeasuredSwitch) -> Iterator[Assumption]:

@@ -280,7 +280,9 @@ def factory_defaults(
         ready=ready,
         fixed=profile.fixed,
         linux_bridge=profile.data_plane is DataPlane.LINUX_BRIDGE,
-        shares_version=(profile.platform or profile.name) in _ONE_VERSION_COMMAND,
+        shares_version=not _ONE_VERSION_COMMAND.isdisjoint(
+            (profile.name, profile.platform, *profile.bases())
+        ),
     )
 
 
