@@ -8,6 +8,7 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 
 import pytest
+from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs import multicast
 from multicast_harness._internal.changes.needs.assessment import Assessment
 from multicast_harness._internal.changes.needs.delivery import Connection
@@ -212,11 +213,20 @@ def test_used_defaults_come_from_each_successful_simulation(
 def defaults(monkeypatch):
     """Replace the vendor defaults. ``is_lost`` takes a trial and an alternative such as "unregistered 2"."""
 
+    used = [
+        AssumptionCode.PROFILE_VALUE.assumption(file="", reason="", profile="vendor", setting=setting)
+        for setting in ("fast_leave", "unregistered")
+    ]
+
+    def alternatives(_trial, default):
+        return [multicast._Alternative(*multicast.unknown_of(default), value) for value in (1, 2)]
+
     def install(is_lost) -> None:
-        monkeypatch.setattr(multicast, "_used_defaults", lambda _: ("fast_leave", "unregistered"))
-        monkeypatch.setattr(multicast, "unknown_of", lambda setting: ("vendor", setting))
-        monkeypatch.setattr(multicast, "_alternatives", lambda setting: [f"{setting} 1", f"{setting} 2"])
-        monkeypatch.setattr(multicast, "_has_losses", is_lost)
+        monkeypatch.setattr(multicast, "_used_defaults", lambda _: used)
+        monkeypatch.setattr(multicast, "_alternatives", alternatives)
+        monkeypatch.setattr(
+            multicast, "_has_losses", lambda trial, other: is_lost(trial, f"{other.setting} {other.value}")
+        )
 
     return install
 
@@ -224,7 +234,7 @@ def defaults(monkeypatch):
 @pytest.mark.parametrize(
     ("plain", "results", "expected"),
     [
-        row("an alternative ends the loss", loses(), {"unregistered 2": False}, "unregistered"),
+        row("an alternative ends the loss", loses(), {"unregistered 2": False}, "unregistered: 2"),
         row("no alternative ends the loss", loses(), {}, None),
         row("the alternative cannot be simulated", loses(), {"unregistered 2": None}, None),
         row("there is no loss", WORKS, {"unregistered 2": False}, None),
@@ -232,7 +242,8 @@ def defaults(monkeypatch):
 )
 def test_default_that_decides_a_loss(simulated, defaults, plain, results, expected):
     defaults(lambda _, alternative: results.get(alternative, True))
-    assert simulated(plain).deciding_default(CONNECTION) == expected
+    found = simulated(plain).deciding_default(CONNECTION)
+    assert (found and found.parameter("reversed_by")) == expected
 
 
 @pytest.mark.parametrize(
@@ -250,7 +261,8 @@ def test_default_that_decides_a_loss(simulated, defaults, plain, results, expect
 def test_untested_default_for_flooding(simulated, defaults, old, new, harmful, harms_old, expected):
     defaults(lambda trial, alternative: alternative == harmful and (harms_old or bool(trial.firewalls)))
     before, after = simulated(old or WORKS), simulated(WORKS, new, [DROPS_IGMP])
-    assert after.untested_default(CONNECTION, before, old and CONNECTION) == expected
+    found = after.untested_default(CONNECTION, before, old and CONNECTION)
+    assert (found and found.parameter("setting")) == expected
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from multicast_harness._internal.emit.rollout import igmpv3_commands, short_resp
 from multicast_harness._internal.engine.batch.alternatives import AlternativeSearch, Evaluation, Profiles
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.sensitivity import Sensitivity
-from multicast_harness._internal.errors import HarnessError, ScenarioError
+from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.draft.model import ScenarioValue
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
@@ -169,7 +169,7 @@ class NetworkComparison:
 
         def evaluate(profiles: Profiles) -> Evaluation:
             run = _Run(replace(self.network.planned, profiles=profiles), failed.planned.restarted)
-            with suppress(ScenarioError, ValueError):  # The configuration contradicts these values.
+            with suppress(HarnessError, ValueError):  # The configuration may contradict these values.
                 (result,) = _simulate([run], campaign)
                 if not _regressions(self.network, failed.today, result):
                     return Evaluation(("the loss does not occur",), ())
