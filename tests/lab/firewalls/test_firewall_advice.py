@@ -135,3 +135,38 @@ def test_commands_let_the_traffic_pass_and_undo_restores_the_drop(stage, key, tr
         run(stage, command.replace("HANDLE", handle[1] if handle else ""))
     assert not passes()
     assert run(stage, "nft --stateless list ruleset") == before
+
+
+CAPTURE = f"""root@{OWN}:~# tcpdump -ni eth0
+10:00:00.000001 IP 10.0.0.1.4000 > 239.192.0.1.5004: UDP, length 44
+root@{OWN}:~# ip maddr
+2:\teth0
+\tinet  239.192.0.1
+"""
+
+
+@pytest.mark.parametrize(
+    "rules",
+    ["iptables -P INPUT DROP", "iptables -t raw -P PREROUTING DROP", chain("inet own", "in", "input")],
+)
+def test_commands_for_a_stream_admit_no_other_destination_or_port(stage, rules):
+    stage.set_rules(())
+    packets = [
+        packet(17, "10.0.0.1", destination, source_port=4000, destination_port=port)
+        for destination, port in (
+            ("239.192.0.1", 5004),
+            ("10.0.0.2", 5004),
+            ("239.192.0.1", 5005),
+            ("239.192.0.2", 5004),
+        )
+    ]
+    assert all(stage.passed(Direction.IN, packets))
+    run(stage, rules)
+    facts = [*read(CAPTURE, "capture").facts]
+    for number, command in enumerate(("iptables-save -c", "nft list ruleset")):
+        facts += read(run(stage, command), f"listing{number}", host=OWN, command=command).facts
+    (cause,) = (cause for cause in diagnose(facts) if cause.key == MULTICAST)
+
+    run(stage, "\n".join(cause.commands))
+
+    assert list(stage.passed(Direction.IN, packets)) == [True, False, False, False]

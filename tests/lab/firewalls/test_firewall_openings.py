@@ -25,6 +25,7 @@ pytestmark = [
         reason="nft or iptables is not installed; fix: apt-get install nftables iptables",
     ),
 ]
+GROUPS = {4: "239.1.2.3", 6: "ff15::3"}
 PEERS = {4: ("10.0.0.1", "10.0.0.2"), 6: ("fd00::1", "fd00::2")}
 
 
@@ -36,6 +37,9 @@ def openings(version):
         Opening(version=version, destinations=(ALL_GROUPS[version],)),
         Opening(version=version, protocol=17, sources=PEERS[version], ports=(5404, 5405)),
         Opening(version=version, protocol=6, ports=(5403,), is_source_port=True),
+        Opening(version=version, protocol=6, ports=(5403,), is_source_port=True, sources=PEERS[version][:1]),
+        Opening(version=version, protocol=17, destinations=(GROUPS[version],)),
+        Opening(version=version, protocol=17, destinations=(GROUPS[version],), ports=(5004,)),
         Opening(version=version, protocol=112, destinations=PEERS[version]),
         Opening(version=version, sources=PEERS[version], is_fragment=True),
     ]

@@ -248,9 +248,9 @@ def test_flow_is_evaluated(text, flows, expected):
     assert faults(text, *flows) == expected
 
 
-def test_firewall_advice_accepts_only_the_port_of_the_flow():
+def test_firewall_advice_accepts_only_the_group_and_port_of_the_flow():
     (cause,) = diagnose(case_of(capture() + firewall()))
-    assert cause.commands == ("iptables -I INPUT -p udp --dport 5004 -j ACCEPT",)
+    assert cause.commands == ("iptables -I INPUT -d 239.1.2.3 -p udp --dport 5004 -j ACCEPT",)
 
 
 @pytest.mark.parametrize("text", [no_packets("rx", "eth1"), memberships() + firewall("-p udp --dport 5004")])

@@ -4,7 +4,7 @@ import pytest
 from multicast_harness._internal.diagnosis import diagnose
 from multicast_harness._internal.ingest.outputs.read import read
 
-from support.sites.firewalled_cluster import LOST, PORT, cluster, on_n1, ufw, zone
+from support.sites.firewalled_cluster import LOST, PORT, QDEVICE, cluster, on_n1, ufw, zone
 
 IGMP = "host-firewall-igmp"
 FIREWALLD = """table inet firewalld {
@@ -108,3 +108,43 @@ def test_dropped_mld_reports_name_the_nexthdr_rule_and_open_only_mld():
     assert "IGMP" not in cause.title + cause.kind.tells
     assert rule in cause.supports[0].text
     assert "icmpv6 type { mld-listener-query," in cause.commands[0]
+
+
+STREAM = """root@n1:~# tcpdump -ni eth0
+10:00:00.000001 IP 10.1.0.5.4000 > 239.1.2.3.5004: UDP, length 44
+root@n1:~# ip maddr
+2:	eth0
+	inet  239.1.2.3
+"""
+
+
+@pytest.mark.parametrize(
+    ("rules", "command"),
+    [
+        (
+            FIREWALLD,
+            (
+                "firewall-cmd --zone=internal --add-rich-rule="
+                "'rule family=ipv4 destination address=239.1.2.3 port port=5004 protocol=udp accept'"
+            ),
+        ),
+        (
+            "-P INPUT DROP\n-N ufw-user-input\n-A INPUT -j ufw-user-input\n",
+            "ufw prepend allow in proto udp to 239.1.2.3 port 5004",
+        ),
+        (PVE, f"{PVESH} --proto udp --dport 5004 --dest 239.1.2.3 --enable 1"),
+    ],
+)
+def test_command_has_the_group_and_the_port_that_its_sentence_names(rules, command):
+    cause = cause_of("host-firewall-multicast", [*read(STREAM, "capture").facts, *on_n1(rules)])
+    assert "UDP 5004 to 239.1.2.3" in cause.kind.remedy
+    assert cause.commands[0] == command
+
+
+def test_replies_of_the_quorum_server_are_accepted_only_from_its_address():
+    device = (
+        "quorum {\n provider: corosync_votequorum\n device {\n model: net\n net {\n host: 10.0.0.9\n}\n}\n}\n"
+    )
+    cause = cause_of(QDEVICE, [*cluster(more=device), LOST, *on_n1("-A INPUT -p tcp -j DROP")])
+    assert cause.commands == ("iptables -I INPUT -s 10.0.0.9 -p tcp --sport 5403 -j ACCEPT",)
+    assert "TCP from port 5403 of 10.0.0.9" in cause.kind.remedy

@@ -283,15 +283,17 @@ def firewalld_commands(opening: Opening, zone: str, *, precedes_denials: bool) -
     Rich rules that deny are evaluated before ports and protocols, but after a rule with a lower priority.
     """
     protocol, ports = _front_end_protocol(opening), opening.port_range("-")
-    if opening.destinations:
-        option, rich = "", f"family=ipv{opening.version} destination address={opening.destinations[0]}"
-    elif ports:
+    option = rich = ""
+    if ports:
         element = "source-port" if opening.is_source_port else "port"
         option, rich = f"{element}={ports}/{protocol}", f"{element} port={ports} protocol={protocol}"
-        if opening.is_source_port and opening.sources:
-            option, rich = "", f"family=ipv{opening.version} source address={opening.sources[0]} {rich}"
-    else:
+    elif opening.protocol:
         option, rich = f"protocol={protocol}", f"protocol value={protocol}"
+    addresses = [f"destination address={address}" for address in opening.destinations[:1]]
+    if opening.is_source_port and opening.sources:
+        addresses.insert(0, f"source address={opening.sources[0]}")
+    if addresses:
+        option, rich = "", " ".join((f"family=ipv{opening.version}", *addresses, rich)).rstrip()
     if precedes_denials or not option:
         priority = "priority=-32768 " if precedes_denials else ""
         option = "rich-rule=" + shlex.quote(f"rule {priority}{rich} accept")
@@ -305,8 +307,8 @@ def ufw_commands(opening: Opening, direction: str, interface: str = "") -> tuple
     if opening.protocol:
         rule += f" proto {opening.protocol_name}"
     if opening.ports:
-        end = f"from {next(iter(opening.sources), 'any')}" if opening.is_source_port else "to any"
-        rule += f" {end} port {opening.port_range(':')}"
+        end, addresses = ("from", opening.sources) if opening.is_source_port else ("to", opening.destinations)
+        rule += f" {end} {next(iter(addresses), 'any')} port {opening.port_range(':')}"
     elif opening.sources:
         rule += f" from {opening.sources[0]}"
     else:
@@ -333,15 +335,14 @@ def proxmox_commands(opening: Opening, direction: str) -> tuple[str, str]:
 
     The API inserts the rule at position 0, and disables it by default.
     """
-    if opening.destinations:
-        match = f"--dest {','.join(opening.destinations)}"
-    else:
-        match = f"--proto {_front_end_protocol(opening)}"
-        match += f" --{opening.port_option(':')}" if opening.ports else ""
-        if opening.is_source_port and opening.sources:
-            match += f" --source {','.join(opening.sources)}"
+    options = [f"--proto {_front_end_protocol(opening)}"] if opening.protocol else []
+    if opening.ports:
+        options.append(f"--{opening.port_option(':')}")
+    for option, addresses in (("--source", opening.sources), ("--dest", opening.destinations)):
+        if addresses:
+            options.append(f"{option} {','.join(addresses)}")
     rules = "/nodes/$(hostname -s)/firewall/rules"
     return (
-        f"pvesh create {rules} --type {direction} --action ACCEPT {match} --enable 1",
+        f"pvesh create {rules} --type {direction} --action ACCEPT {' '.join(options)} --enable 1",
         f"pvesh delete {rules}/0",
     )

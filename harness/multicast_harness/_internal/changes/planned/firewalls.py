@@ -33,7 +33,7 @@ RULE_FILES = {
 """Matches the files from which each tool loads its rules at boot."""
 CLUSTER_FILE, HOST_FILE = "/etc/pve/firewall/cluster.fw", "/etc/pve/local/host.fw"
 _UFW_DIRECTION = re.compile(r"(?:ufw6?-[\w-]+-)?(in|out)put")
-_PROXMOX_OPTIONS = {"--dest": "-dest", "--proto": "-p", "--dport": "-dport", "--sport": "-sport"}
+_PROXMOX_OPTIONS = ("--source", "--dest", "--proto", "--dport", "--sport")
 
 
 def is_firewall_file(path: str) -> bool:
@@ -222,9 +222,9 @@ def proxmox_rule(argv: Argv) -> str:
     """Return the line of host.fw for the rule that a ``pvesh create`` command adds."""
     options = dict(pairwise(argv))
     words = [options["--type"].upper(), options["--action"]]
-    for option, keyword in _PROXMOX_OPTIONS.items():
+    for option in _PROXMOX_OPTIONS:
         if option in options:
-            words += [keyword, options[option]]
+            words += ["-p" if option == "--proto" else option.removeprefix("-"), options[option]]
     return " ".join(words)
 
 

@@ -35,7 +35,7 @@ from multicast_harness._internal.site.openings import (
     ufw_commands,
     zone_move,
 )
-from .flows import EPHEMERAL_PORT, HostFlow, Purpose, filtered_flows, host_flows
+from .flows import HostFlow, Purpose, filtered_flows, host_flows
 from .host_firewall import Blocker, host_firewalls
 
 _Changes = list[tuple[str, str]]
@@ -48,6 +48,8 @@ _AFTER_PROXMOX_RULES = re.compile(r"PVEFW-(?:HOST-|Drop|Reject|reject)|GROUP-\S+
 """Matches the chains of pve-firewall that the rules of host.fw precede. The blacklist comes earlier."""
 _SCOPE = frozenset({Field.SOURCE, Field.DESTINATION, Field.IN_INTERFACE, Field.OUT_INTERFACE})
 _HOP_BY_HOP = 0
+_OPENED = {Filtered.PROBE: Filtered.MULTICAST, Filtered.REPORTS: Filtered.IGMP}
+"""The traffic that the advice accepts, where it is more than the dropped traffic."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -91,6 +93,8 @@ def format_remedy(traffic: str, advice: Mapping[str, Advice]) -> str:
     if differences := join_names(own.difference for own in advice.values()):
         text += f", where {differences}"
     programs = {command.split()[0] for commands in hosts for command in commands}
+    if "ufw" in programs and "VRRP" in traffic:
+        text += ", with a rule for all protocols, because ufw before 0.36.2 cannot match VRRP"
     if () in hosts or not programs <= FRONT_END_PROGRAMS:
         text += ", and make the change permanent"
     parts = [
@@ -111,7 +115,8 @@ def with_advice(
         return None
     advice = {one.where: advise(case, one.where, filtered_flows(case, one)) for one in filters}
     first = advice[finding.site.host] if finding.site is not None else Advice()
-    remedy = format_remedy(filters[0].traffic, advice)
+    opened = (replace(one, drops=_OPENED.get(one.drops, one.drops)).traffic for one in filters)
+    remedy = format_remedy(join_names(opened), advice)
     finding = replace(finding, remedy=remedy, commands=first.commands, undo=first.undo)
     if filters[0].family is not Family.MLD or filters[0].drops not in {Filtered.IGMP, Filtered.REPORTS}:
         return finding
@@ -148,22 +153,28 @@ def _misses_extension_headers(rule: FirewallRule) -> bool:
 
 
 def _opening(flow: HostFlow) -> Opening:
-    """Return the opening for a flow. It matches the group if the port is unknown."""
+    """Return the opening for a flow, which matches everything that ``describe_opening`` names."""
     if flow.message_type is not None:
         return (MEMBERSHIP if flow.purpose is Purpose.GROUP else ADDRESS_RESOLUTION)[flow.version]
     if flow.is_sample:
         return Opening(version=flow.version, destinations=(ALL_GROUPS[flow.version],))
-    if flow.purpose is Purpose.APPLICATION and not flow.port:
-        return Opening(version=flow.version, destinations=(flow.destination,))
-    has_replies = flow.purpose in {Purpose.QDEVICE, Purpose.DISCOVERY}
     return Opening(
         version=flow.version,
         protocol=PROTOCOLS.get(flow.protocol) or int(flow.protocol),
         ports=(flow.port,) if flow.port else (),
-        is_source_port=has_replies and flow.destination_port == EPHEMERAL_PORT,
-        # Without the address, any host could reach every UDP port by choosing this source port.
-        sources=(flow.source,) if flow.purpose is Purpose.DISCOVERY else (),
+        is_source_port=flow.is_reply,
+        # Without the address, any host could reach every port by choosing this source port.
+        sources=(flow.source,) if flow.is_reply and flow.source and not flow.is_outgoing else (),
+        destinations=(flow.group,) if flow.group else (),
     )
+
+
+def describe_opening(flow: HostFlow) -> str:
+    """Name the packets that the advice for a flow accepts."""
+    if not flow.is_reply:
+        return f"{flow.direction} {flow.name}"
+    sender = "" if flow.is_outgoing else f" of {flow.source or 'any host'}"
+    return f"{flow.direction} {flow.protocol.upper()} from port {flow.port}{sender}"
 
 
 def _table(blocker: Blocker) -> Table:

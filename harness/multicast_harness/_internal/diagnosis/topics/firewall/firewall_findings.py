@@ -38,7 +38,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
 from ..hosts.host_paths import ConnectionHealth, cluster_paths
 from ..hosts.host_state import host_states
 from ..vrrp.state import has_one_master
-from .firewall_advice import advise, format_remedy
+from .firewall_advice import advise, describe_opening, format_remedy
 from .flows import DEFAULT_FLOWS, EPHEMERAL_PORT, HostFlow, Purpose, discovery_flows, host_flows
 from .host_firewall import Drop, HostFirewalls, host_firewalls
 
@@ -300,8 +300,7 @@ def describe_drops(case: FactIndex, drops: Sequence[Drop]) -> Iterator[RuleFindi
     for drop in drops:
         flows.setdefault(drop.firewall.where, []).append(drop.flow)
     advice = {host: advise(case, host, own) for host, own in flows.items()}
-    names = (f"{drop.flow.direction} {drop.flow.name}" for drop in drops)
-    remedy = format_remedy(join_names(names), advice)
+    remedy = format_remedy(join_names(describe_opening(drop.flow) for drop in drops), advice)
     for group in groups.values():
         own = advice[group[0].firewall.where]
         alike = hosts[_effect(group[0])]

@@ -83,13 +83,25 @@ class HostFlow:
         return self.source_port if self.destination_port == EPHEMERAL_PORT else self.destination_port
 
     @property
+    def is_reply(self) -> bool:
+        """Whether the packets go from the port of a service to an unknown port of its client."""
+        return (
+            self.purpose in {Purpose.QDEVICE, Purpose.DISCOVERY} and self.destination_port == EPHEMERAL_PORT
+        )
+
+    @property
+    def group(self) -> str:
+        """The destination if it identifies the traffic, or else an empty string."""
+        return self.destination if self.purpose in {Purpose.GROUP, Purpose.APPLICATION} else ""
+
+    @property
     def name(self) -> str:
         """The protocol and port, such as "UDP 5405"."""
         if self.purpose is Purpose.VRRP:
             return "VRRP (IP protocol 112)"
         if self.message_type is not None:
             return "ICMPv6 neighbour discovery"
-        to_group = f" to {self.destination}" if self.purpose in {Purpose.GROUP, Purpose.APPLICATION} else ""
+        to_group = f" to {self.group}" if self.group else ""
         return f"{self.protocol.upper()}{f' {self.port}' if self.port else ''}{to_group}"
 
     @property
