@@ -234,15 +234,14 @@ def test_listener_sends_nothing_joins_nothing_and_restores_allmulti():
     assert during == before
 
 
-def test_permission_error_suggests_cap_net_raw():
+def test_permission_error_suggests_sudo_with_the_same_command():
     drop = ("setpriv", "--bounding-set=-net_raw", "--inh-caps=-net_raw")
     with lab() as fabric:
         code, out, err = ended(listener(fabric, "--for", "2s", before=drop))
     assert (code, out) == (ExitCode.HOST_CANNOT, "")
-    assert (
-        "capturing on eth0 is not permitted; "
-        "fix: run as root, or grant CAP_NET_RAW to this Python interpreter with `setcap"
-    ) in err
+    assert "capturing on eth0 is not permitted" in err
+    assert f"`sudo {sys.executable} -m multicast_harness listen eth0 --for 2s`" in err
+    assert "setcap" not in err
 
 
 def test_down_interface_error_suggests_fix():

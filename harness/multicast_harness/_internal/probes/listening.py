@@ -239,12 +239,8 @@ class _Session:
 
 
 def _privileges_hint() -> str:
-    python = Path(sys.executable).resolve()
-    return (
-        "run as root, or grant CAP_NET_RAW to this Python interpreter with `setcap cap_net_raw+ep "
-        f"{python}`; to listen in your own network namespace instead, use `unshare --user "
-        "--map-root-user --net`"
-    )
+    # The search path of sudo usually lacks the folder of a virtual environment.
+    return f"run it as root: `sudo {shlex.join([sys.executable, *sys.orig_argv[1:]])}`"
 
 
 # --- a capture --------------------------------------------------------------------------------------------
