@@ -9,6 +9,7 @@ import pytest
 from multicast_harness import rehearse
 from multicast_harness._internal.changes.change_check.gate import ChangeCheck
 from multicast_harness._internal.rollouts.rehearsal.page import format_page
+from multicast_harness._internal.rollouts.rehearsal.runbook import RunbookStep
 from selenium.webdriver import Keys
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.wait import WebDriverWait
@@ -48,6 +49,8 @@ def test_copy_button_copies_exactly_the_commands_of_its_block(opened, rehearsal,
     page = opened(format_page(rehearsal))
     if not has_clipboard_api:
         page.execute_script("Object.defineProperty(navigator, 'clipboard', {value: undefined})")
+    for summary in page.find_elements(By.CSS_SELECTOR, ".script summary")[:2]:
+        summary.click()
     runbook = rehearsal.runbook
     expected = [runbook.preamble.lines, runbook.preamble.shorten(runbook.steps[0].commands[0])]
     buttons = page.find_elements(By.CSS_SELECTOR, "button.copy")
@@ -73,3 +76,19 @@ def test_devices_are_larger_than_the_headings_and_legible(opened, rehearsal):
     assert [device.text for device in devices if device.is_displayed()] == ["pve2", "pve2", *NODES]
     assert size(devices[0]) > size(page.find_element(By.CSS_SELECTOR, "#steps-2 h3"))
     assert [found for found in page.execute_script(CONTRAST) if found[0] < 4.5] == []
+
+
+def test_plain_commands_are_visible_and_the_scripts_are_folded(opened, rehearsal):
+    text = opened(format_page(rehearsal)).find_element(By.TAG_NAME, "body").text
+
+    assert "Run ifreload -a" in text
+    assert "guard_file" not in text
+    assert "set -e" not in text
+
+
+def test_impaired_needs_precede_the_commands(opened, rehearsal, monkeypatch):
+    monkeypatch.setattr(RunbookStep, "impaired", [("Then broken", "Ceph: the MTU differs")])
+    page = opened(format_page(rehearsal))
+
+    assert "Then broken: Ceph: the MTU differs" in page.find_element(By.CSS_SELECTOR, "ol li").text
+    assert page.find_element(By.CSS_SELECTOR, "#steps-1 dt").text == "Then broken"

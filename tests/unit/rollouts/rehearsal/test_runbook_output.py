@@ -12,6 +12,7 @@ from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode, HostError
+from multicast_harness._internal.rollouts.procedures.instructions import steps
 from multicast_harness._internal.rollouts.procedures.instructions.model import Instructions
 from multicast_harness._internal.rollouts.procedures.instructions.shell import MISSING_FUNCTIONS
 from multicast_harness._internal.rollouts.rehearsal import runbook
@@ -216,3 +217,14 @@ def test_change_that_no_command_performs_is_not_rehearsed(example, monkeypatch):
     incomplete = rehearse("running", step=["restart corosync on hv1"], lab=False)
 
     assert len(incomplete.unapplied) == len(complete.unapplied) + 1
+
+
+def test_page_lists_no_function_definition_as_a_plain_command(offered, monkeypatch):
+    def without_outline(blocks):
+        return as_pasted([replace(block, outline=None) for block in blocks])
+
+    assert "<li>Run <code>ifreload -a" in format_page(offered)
+    as_pasted = steps._as_pasted
+    monkeypatch.setattr(steps, "_as_pasted", without_outline)
+    page = format_page(rehearse(EXAMPLE / "running", EXAMPLE / "planned", lab=False))
+    assert not [line for line in page.splitlines() if "<li>Run" in line and "() {" in line]

@@ -9,6 +9,7 @@ from multicast_harness._internal.changes.change_check.listings import describe_c
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.reporting.html.templating import render_template
+from ..procedures.instructions.model import CommandBlock
 from ..procedures.ordering.assessments import assessment_of
 from . import runbook_text
 from .observation import StepResult
@@ -43,7 +44,15 @@ def format_page(rehearsal: Rehearsal) -> str:
         timeline=RunbookTimeline,
         text=runbook_text,
         describe_change=describe_change,
+        is_folded=_is_folded,
     )
+
+
+def _is_folded(block: CommandBlock) -> bool:
+    """Return whether a block calls shell functions, and has a description or an outline without them."""
+    plain = "\n".join((*block.outline.before, *block.outline.after)) if block.outline else ""
+    is_plain = not any(function.source in plain for function in block.functions)
+    return bool(block.functions) and (is_plain or bool(block.requirements))
 
 
 @dataclass(frozen=True, slots=True)
