@@ -42,6 +42,16 @@ def test_substitution_is_the_last_line(tmp_path, monkeypatch, capsys):
     assert capsys.readouterr().out.endswith(f"{ROOT / SHIPPED}\n")
 
 
+def test_substitution_of_a_folder_is_also_the_first_line(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("CI", raising=False)
+    with redirect_stderr(sys.stdout):
+        execute(["check", "scenarios/addressing"])
+    first, *others = capsys.readouterr().out.splitlines()
+    assert "using the bundled copy" in first
+    assert others[-1] == first
+
+
 @pytest.mark.parametrize("arguments", [("predict", SHIPPED), ("audit", "examples/querier/old")])
 def test_strict_rejects_the_bundled_copy(mcast, tmp_path, monkeypatch, arguments):
     monkeypatch.chdir(tmp_path)

@@ -45,6 +45,8 @@ def find_bundled_copy(path: Path) -> Path | None:
     is_suite = path.parts[0] == "scenarios" and found.is_dir()
     if context.params.get("strict") is True or (is_suite and _is_ci()):
         raise click.UsageError(f"{problem}; to use the bundled copy, specify its full path: {found}")
+    if is_suite:  # The last line of a whole folder of scenarios can be minutes away.
+        click.echo(note, err=True)
     context.find_root().call_on_close(partial(_print_last, note))
     if path.parts[0] == "examples":
         _shorten_example_paths(context)
