@@ -114,3 +114,53 @@ def test_suggested_action_matches_logged_error(diagnose, message, key, action):
     report = diagnose(log(message))
     assert report.causes[0].key == key
     assert action in report.summary.action
+
+
+@pytest.mark.parametrize("mask", ["...", "\u2026", "xxxx", "****", "PID"])
+@pytest.mark.parametrize("prefix", ["", "Mar  3 09:00:00 oak "])
+def test_masked_process_id_does_not_change_the_cause(diagnose, prefix, mask):
+    message = "[CMAP  ] Received config version (5) is different than my config version (4)! Exiting\n"
+    expected = keys(diagnose(f"{prefix}corosync[7]: {message}").causes)
+    assert expected
+    assert keys(diagnose(f"{prefix}corosync[{mask}]: {message}").causes) == expected
+
+
+@pytest.mark.parametrize(("node", "is_fenced"), [("elm", True), ("ash", False)])
+def test_recovery_of_a_service_shows_that_its_node_was_fenced(diagnose, node, is_fenced):
+    text = log("pve-ha-crm[4]: node 'elm': state changed from 'unknown' => 'fence'")
+    text += log(
+        f"pve-ha-crm[4]: recover service 'vm:1' from fenced node '{node}' to node 'oak'", time="09:01:00"
+    )
+    text += log(RETRANSMIT, time="15:00:00")
+    assert ("elm was fenced" in diagnose(text).summary.cause) is is_fenced
+
+
+def quorum_status(*, size, present, expected):
+    """Return the node list of a cluster, and the status of a partition without quorum."""
+    nodes = "".join(
+        f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 10.0.0.{n}\n}}\n" for n in range(1, size + 1)
+    )
+    members = "".join(f"         {n}          1 n{n}{' (local)' * (n == 1)}\n" for n in range(1, present + 1))
+    return (
+        f"root@n1:~# cat /etc/corosync/corosync.conf\ntotem {{\nversion: 2\n}}\nnodelist {{\n{nodes}}}\n"
+        f"root@n1:~# corosync-quorumtool -s\nQuorum information\n------------------\nNodes: {present}\n"
+        f"Quorate: No\n\nVotequorum information\n----------------------\nExpected votes: {expected}\n"
+        f"Total votes: {present}\n\nMembership information\n----------------------\n"
+        f"    Nodeid      Votes Name\n{members}"
+    )
+
+
+@pytest.mark.parametrize(
+    ("size", "present", "expected", "is_named"), [(3, 2, 4, True), (3, 1, 4, False), (4, 2, 4, False)]
+)
+def test_surplus_expected_votes_are_named_if_they_cost_the_quorum(
+    diagnose, size, present, expected, is_named
+):
+    report = diagnose(quorum_status(size=size, present=present, expected=expected))
+    assert any("votes are expected" in entry.reason for entry in report.assumptions) is is_named
+
+
+@pytest.mark.parametrize(("present", "condition"), [(2, "down"), (1, "degraded")])
+def test_cluster_is_down_only_if_the_unseen_nodes_are_a_minority(diagnose, present, condition):
+    report = diagnose(quorum_status(size=3, present=present, expected=4))
+    assert report.summary.impact.startswith(f"The cluster is {condition}")

@@ -28,6 +28,7 @@ LABELS = {
     "NothingHeard.lasted_s",
     "PeerSilent.tool",
     "HostFilter.doubt",
+    "Snooping.is_default",
     "ReversePathDrops.is_cumulative",
 }
 """Fields that only identify or describe their fact in the listing. Their values cannot indicate a fault."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
 
@@ -18,6 +18,7 @@ from ..rollouts.procedures.prediction import predict_instructions
 from ..rollouts.rehearsal.multicast_timers import MulticastTimers
 from ..rollouts.rehearsal.network import RehearsalNetwork
 from ..rollouts.rehearsal.schedule import schedule
+from ..site.changes import SwitchCommands
 from ..testing.trial import OnProgress
 from .presentation.content import CaseFix, FixAction, FixLine, FixStep, LineKind
 
@@ -40,12 +41,14 @@ def with_procedure(fix: CaseFix, site: Site, on_progress: OnProgress) -> CaseFix
     is_manual = any(block.kind is CommandKind.MANUAL for block in blocks)
     if not blocks or is_manual or any(step.obstacles for step in procedure.steps):
         return fix
+    notes = {edit.device: edit.note for edit in fix.change.edits if isinstance(edit, SwitchCommands)}
+    noted_steps = [_with_notes(step, notes) for step in procedure.steps]
     steps: list[FixStep] = []
-    for instructions in procedure.steps:
+    for instructions in noted_steps:
         steps += _steps(instructions, fix.text)
     timed: list[tuple[CommandBlock, int]] = []
     undo: list[CommandBlock] = []
-    for step, wait_s in zip(procedure.steps, procedure.waits_s, strict=True):
+    for step, wait_s in zip(noted_steps, procedure.waits_s, strict=True):
         timed += ((block, wait_s if block is step.commands[-1] else 0) for block in step.commands)
         undo[:0] = step.undo
     outline = [*_outline(timed), *_check_actions(procedure.steps[-1].checks)]
@@ -55,6 +58,15 @@ def with_procedure(fix: CaseFix, site: Site, on_progress: OnProgress) -> CaseFix
     for block in procedure.save:
         _outline_save(block, undo_outline)
     return replace(fix, steps=tuple(steps), outline=tuple(outline), undo=tuple(undo_outline))
+
+
+def _with_notes(step: Instructions, notes: Mapping[str, str]) -> Instructions:
+    """Add each device's note, such as the warning about an invented address, to the device's commands."""
+    commands = []
+    for block in step.commands:
+        own = filter(None, map(notes.get, block.devices))
+        commands.append(replace(block, notes=(*block.notes, *own)))
+    return replace(step, commands=tuple(commands))
 
 
 def _find_waits(transitions: Sequence[StepTransition]) -> list[int]:

@@ -15,7 +15,7 @@ from ..diagnosis.incidents.tracker import HOST_RESET
 from ..diagnosis.incidents.types import Timeline
 from ..diagnosis.review.health import is_undisturbed
 from ..errors import ExitCode
-from ..facts import ClusterLink, ClusterSeen, Fact, Place
+from ..facts import ClusterLink, ClusterSeen, Fact, Place, Snooping
 from ..facts.experiments import ResetSetting
 from ..facts.log_context import Severity
 from ..facts.logs import EventKind, classify_event, describe_event
@@ -238,7 +238,8 @@ class _Quoter:
 
 
 def _located(evidence: CauseEvidence) -> dict[Place, Fact]:
-    return {fact.at: fact for fact in evidence.facts if fact.at is not None}
+    shown = (fact for fact in evidence.facts if not (isinstance(fact, Snooping) and fact.is_default))
+    return {fact.at: fact for fact in shown if fact.at is not None}
 
 
 def _block(at: Place, fact: Fact) -> range:

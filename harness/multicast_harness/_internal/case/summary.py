@@ -137,16 +137,25 @@ def _impact(reading: Reading, timeline: Timeline, observed: Symptom) -> str:
     is_fenced = any(event.kind in _FENCING for incident in timeline.current for event in incident.events)
     starts = [found.start_s for found in timeline.current if found.ongoing and found.start_s is not None]
     if starts and observed.has_cluster_fault and not observed.is_past and not is_fenced:
-        return f"The cluster has been degraded since {timeline.format_time(min(starts))}: {_state(observed)}."
+        since = timeline.format_time(min(starts))
+        return f"The cluster has been {_condition(observed)} since {since}: {_state(observed)}."
     if timeline.current and timeline.impact:
         return timeline.impact
     if observed.has_cluster_fault and not reading.faults and any(i.planned for i in timeline.incidents):
         return f"After a planned shutdown, {_state(observed)}."
     if observed.has_cluster_fault:
-        return f"The cluster is degraded: {_state(observed)}."
+        return f"The cluster is {_condition(observed)}: {_state(observed)}."
     if observed.is_faulty:
         return f"Probes show a loss: {Symptom(probes=observed.probes).describe()}."
     return _impact_without_symptom(reading, timeline, observed)
+
+
+def _condition(observed: Symptom) -> str:
+    """Return "down" if no node with a known view has quorum, and the other nodes are a minority."""
+    views = observed.views
+    seen = {name for node, view in views.items() for name in view.members or (node,)}
+    is_down = all(view.is_quorate is False for view in views.values()) and 2 * len(seen) > observed.size > 0
+    return "down" if is_down and not observed.is_past else "degraded"
 
 
 def _impact_without_symptom(reading: Reading, timeline: Timeline, observed: Symptom) -> str:
@@ -220,7 +229,7 @@ def _current_impact(reading: Reading, timeline: Timeline, observed: Symptom) -> 
     has_fault = observed.has_cluster_fault and not observed.is_past
     if (observed.stopped and not has_fault) or (has_fault and logged and not is_ongoing):
         logged = logged.replace(_NO_LOSS_SHOWN, "")
-        return f"The cluster is degraded: {_state(observed)}{f'; {logged}' if logged else '.'}"
+        return f"The cluster is {_condition(observed)}: {_state(observed)}{f'; {logged}' if logged else '.'}"
     return ""
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum
 from typing import ClassVar
 
@@ -129,6 +129,8 @@ class Snooping(DescribedFact):
     """Whether the switch reports that it currently floods all multicast in the VLAN."""
     is_router: bool = False
     """Whether a routed interface sends the queries, which it does even if snooping is disabled."""
+    is_default: bool = field(default=False, repr=False, compare=False)
+    """Whether the settings are the defaults of a configuration without a line about IGMP."""
 
     def describe(self) -> str:
         """List the known settings."""

@@ -226,6 +226,8 @@ class _Text:
             return
         limit = _MAX_EVIDENCE if _Detail.MORE_EVIDENCE in self._details else 1
         supports = [entry for entry in cause.supports if not self._repeats_model(entry)]
+        if limit == 1 and supports and not supports[0].quotes:
+            limit = 2  # An absent setting has no line to quote, so add the next piece of evidence.
         for entry in supports[: self._count(supports, limit, _Detail.MORE_EVIDENCE)]:
             is_repeated = entry is not supports[0] and entry.quotes and self._quoted.issuperset(entry.quotes)
             if self._wants_all or not is_repeated:
@@ -258,7 +260,7 @@ class _Text:
     # --- events and experiments -------------------------------------------------------------------------
 
     def _coinciding(self) -> Iterator[str]:
-        quoted = () if self._wants_all else {quote.location for quote in self._quoted}
+        quoted = {quote.location for quote in self._quoted}
         events = [event for event in self._report.coinciding if event.location not in quoted]
         if _Detail.COINCIDING.value in self._report.summary.action:
             events = list(self._report.coinciding)

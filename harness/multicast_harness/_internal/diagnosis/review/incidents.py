@@ -35,10 +35,20 @@ def timeline_gaps(timeline: Timeline, cited: Collection[Fact]) -> Iterator[Gap]:
     for event in timeline.unrelated:
         if event.at in places or classify_event(event) != "fault":
             continue
-        if timeline.is_excerpt(event):
+        if timeline.is_excerpt(event) and not (cited and _ended_before_incidents(timeline, event)):
             yield Gap(kind=GapKind.UNEXPLAINED, reason=event.describe(), at=event.at)
         elif event.kind is not EventKind.WARNING:
             yield Gap(kind=GapKind.NOT_CHECKED, reason=_UNRELATED)
+
+
+def _ended_before_incidents(timeline: Timeline, loss: LogEvent) -> bool:
+    """Return whether an event is a carrier loss that had ended when the first current incident began."""
+    onset_s = min((incident.start_s or 0 for incident in timeline.current), default=0)
+    return loss.kind is EventKind.CARRIER_LOST and any(
+        (event.kind, event.where, event.interface) == (EventKind.CARRIER_UP, loss.where, loss.interface)
+        and (loss.last_s or onset_s) <= (event.time_s or 0) < onset_s
+        for event in timeline.unrelated
+    )
 
 
 def _vrrp_gaps(timeline: Timeline, explained: Collection[Place | None]) -> Iterator[Gap]:

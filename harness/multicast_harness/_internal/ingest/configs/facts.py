@@ -262,7 +262,7 @@ def _device_facts(found: Configuration) -> Iterator[Fact]:
     places = _IgmpPlaces(found)
     for vlan in islice(_vlans(found.device), _MAX_VLANS) if _vlans(found.device) else (None,):
         if (snooping := _snooping(found.device, vlan, places.of(vlan))).on is not None:
-            yield snooping
+            yield replace(snooping, is_default=not places.of_igmp)
     ports = switchports(found.device).values()
     if in_use := tuple(port for port in ports if port.lines and not _UNUSED.search(port.description)):
         at = Place(source=found.coverage.source, line=min(in_use[0].lines.values()))
@@ -324,7 +324,7 @@ class _IgmpPlaces:
 
     def __init__(self, found: Configuration) -> None:
         self._source, self._used = found.coverage.source, used_lines(found)
-        self._of_igmp = [line for line in self._used if "igmp" in line.text]
+        self.of_igmp = [line for line in self._used if "igmp" in line.text]
         self._first_with_word = {word: line for line in reversed(self._used) for word in line.text.split()}
 
     def of(self, vlan: int | None) -> Place:
@@ -332,7 +332,7 @@ class _IgmpPlaces:
 
         Otherwise, prefer a line that mentions IGMP, then the VLAN, and finally any line that the parser used.
         """
-        both = (line for line in self._of_igmp if vlan is not None and str(vlan) in line.text.split())
+        both = (line for line in self.of_igmp if vlan is not None and str(vlan) in line.text.split())
         of_vlan = None if vlan is None else self._first_with_word.get(str(vlan))
-        line = next(both, None) or next(iter(self._of_igmp), of_vlan or self._used[0])
+        line = next(both, None) or next(iter(self.of_igmp), of_vlan or self._used[0])
         return Place(source=self._source, line=line.number)

@@ -128,7 +128,9 @@ def host_changes(network: Network, plan: Plan | None = None) -> Iterator[Candida
                 )
         if nodes.querier is not None and nodes.count is None:
             highest = network.subnet[-2]
-            text = f"change the address of {name} to {highest} so that the routers win the querier election"
+            text = (
+                f"change the address of {name} to {highest}, if unused, so that the routers win the election"
+            )
             yield CandidateChange(text=text, risk=Risk.SOME, changes=(((*loc, "address"), str(highest)),))
         if nodes.igmp_version is not None:
             change = ((*loc, "igmp_version"), "null")

@@ -169,7 +169,8 @@ def _describe_loss(case: FactIndex, events: Iterable[TotemLogged]) -> str:
 def find_corosync_multicast_loss(case: FactIndex) -> RuleFinding | None:
     """Detect that corosync failed to receive multicast while its token kept circulating."""
     lost = _logged(case, Totem.RETRANSMITS, Totem.DEAF) if _logged(case, Totem.DEAF) else ()
-    return make_finding(_describe_loss(case, lost), lost)
+    failures_first = sorted(lost, key=lambda event: event.what is not Totem.DEAF)
+    return make_finding(_describe_loss(case, lost), failures_first)
 
 
 def find_corosync_retransmits(case: FactIndex) -> RuleFinding | None:

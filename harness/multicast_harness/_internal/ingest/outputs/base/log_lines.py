@@ -11,17 +11,19 @@ from functools import lru_cache
 from .calendar import ANY_TIMESTAMP
 from .journal_json import as_log_line
 
+PROCESS_ID = r"\[(?:\d+|[.\u2026*#?xX]+|pid|PID)\]"
+"""Matches the process ID after the name of a program, or the placeholder with which a user has masked it."""
 _TIME = r"\d\d:\d\d:\d\d(?:[.,]\d+)?"
 _LOG_LINE = re.compile(
     rf"^\s*(?:\S+:)?(?:<\d+>)?(?:\w{{3,4}}\.? +\d{{1,2}}(?: \d{{4}})? {_TIME}"  # syslog and the journal
     rf"|\d{{4}}[-/]\d\d[-/]\d\d[T ]{_TIME}|\d{{4}} \w{{3}} +\d+ {_TIME}|\d\d:\d\d:\d\d\.\d+ "
     rf"|\[ *\d+\.\d+\] |\[\w{{3}} \w{{3}} +\d+ {_TIME} \d{{4}}\] "  # dmesg
     rf"|\w{{3}} \w{{3}} +\d+ {_TIME} \d{{4}}: "  # keepalived's console
-    r"|[\w.-]+\[\d+\]: |kernel: )"
-    rf"|^{ANY_TIMESTAMP}[\w.-]+ (?:[\w./-]+\[\d+\]|kernel): "  # other formats and languages
+    rf"|[\w.-]+{PROCESS_ID}: |kernel: )"
+    rf"|^{ANY_TIMESTAMP}[\w.-]+ (?:[\w./-]+{PROCESS_ID}|kernel): "  # other formats and languages
     r"|^.{0,60}%[A-Z][A-Z0-9_]+-(?:[A-Z0-9_]+-)?[0-7]-[A-Z0-9_]+:"  # Cisco and Arista
 )
-_PROGRAM = re.compile(r"(?:^|\s)(?P<name>[A-Za-z][\w./-]*)(?:\[\d+\]|(?<=kernel)): +(?P<message>.*)$")
+_PROGRAM = re.compile(rf"(?:^|\s)(?P<name>[A-Za-z][\w./-]*)(?:{PROCESS_ID}|(?<=kernel)): +(?P<message>.*)$")
 _REPEATED = re.compile(r"message repeated (?P<count>\d{1,9}) times: \[ *(?P<message>.*)\]$")
 _MAX_LENGTH = 2000
 MAX_WRAPS = 2

@@ -13,7 +13,7 @@ from multicast_harness._internal.facts.event_kinds import VRRP_EVENTS
 from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.facts.log_context import LogContext
 from multicast_harness._internal.facts.logs import NodeLog
-from ..base.log_lines import MAX_WRAPS, is_log_line, is_wrapped
+from ..base.log_lines import MAX_WRAPS, PROCESS_ID, is_log_line, is_wrapped
 from ..base.output_format import Block, ParseContext, define_format
 from ..base.parsed_output import ParsedOutput
 from ..base.text import Line
@@ -71,12 +71,12 @@ _MESSAGES = (
     "kernel: Linux version ",
 )
 _LOGGED = (
-    r"\bcorosync\w*(?:\[\d+\])?:? .{0,60}?\[[A-Za-z]+ *\] "
+    rf"\bcorosync\w*(?:{PROCESS_ID})?:? .{{0,60}}?\[[A-Za-z]+ *\] "
     rf"|(?:^\s*|\d +|\b(?:debug|info|notice|warning|error|crit) +)\[(?:{'|'.join(_SUBSYSTEMS)}) *\] "
-    r"|\b(?:pmxcfs|pve-ha-[lc]rm|watchdog-mux|corosync(?:-q\w+)?|Keepalived\w*|pacemaker-\w+|sbd)\[\d+\]: "
-    r"|\b(?:pacemakerd|crmd|pengine|stonith-ng|dlm_controld)\[\d+\]: "
+    rf"|\b(?:pmxcfs|pve-ha-[lc]rm|watchdog-mux|corosync(?:-q\w+)?|Keepalived\w*|pacemaker-\w+){PROCESS_ID}: "
+    rf"|\b(?:sbd|pacemakerd|crmd|pengine|stonith-ng|dlm_controld){PROCESS_ID}: "
     r"|(?:^|\s)(?:(?:Keepalived(?:_vrrp)?|watchdog-mux|pve-ha-[lc]rm): (?!\S+$)|pmxcfs: \[)"
-    r"|\b(?:pacemaker[\w-]+|crmd|pengine|stonith-ng)(?: *\[\d+\] \(\S+\)|:)"
+    rf"|\b(?:pacemaker[\w-]+|crmd|pengine|stonith-ng)(?: *{PROCESS_ID} \(\S+\)|:)"
     r"\s+(?:info|notice|warning|error|crit):"
     r"|Killed process \d+ \(corosync\)"
     rf"|{'|'.join(_MESSAGES)}"

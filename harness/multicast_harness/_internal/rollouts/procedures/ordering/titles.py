@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 
 from multicast_harness._internal.changes.change_check.line_diff import SettingChange, changed_settings
@@ -15,6 +16,7 @@ from .switch_settings import VERBS, changed_ports, moving_lines, port_changes, q
 
 _MAX_PORTS = 2
 _MAX_LENGTH = 80
+_VLAN_LIST = re.compile(r"vlan [\d, -]+")
 
 
 def step_title(transition: StepTransition) -> str:
@@ -53,7 +55,9 @@ def _switch_changes(old: SiteSwitch, new: SiteSwitch) -> Iterator[str]:
             ports_by_change.setdefault(join_names(phrases), []).append(name)
     for change, names in ports_by_change.items():
         yield f"{change} on {abbreviate(names, _MAX_PORTS)}"
-    yield from _quote(line.change for line, subjects in lines if described.isdisjoint(subjects))
+    others = (line.change for line, subjects in lines if described.isdisjoint(subjects))
+    # A list of VLANs and separate declarations are equivalent, and the changes to the VLANs are listed above.
+    yield from _quote(change for change in others if not _VLAN_LIST.fullmatch(str(change.setting.clause)))
 
 
 def _host_changes(old: Host, new: Host) -> list[str]:

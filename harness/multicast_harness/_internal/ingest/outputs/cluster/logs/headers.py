@@ -14,6 +14,7 @@ from multicast_harness._internal.ingest.outputs.base.calendar import (
     parse_month,
     parse_zone_s,
 )
+from multicast_harness._internal.ingest.outputs.base.log_lines import PROCESS_ID
 
 Header: TypeAlias = tuple[str | None, str | None, str | None, str | None, str | None, str | None, str]
 """The timestamp up to the minute, the seconds, the zone, the host, the program, the level and the message.
@@ -62,7 +63,7 @@ KEEPALIVED_WORDS = (
 _LEVEL = r"trace|debug|info|notice|warning|error|crit|alert|emerg"
 COMMON = re.compile(
     r"([A-Z][a-z]{2} [ \d]\d \d\d:\d\d|\d{4}-\d\d-\d\dT\d\d:\d\d):(\d\d(?:\.\d+)?)(Z|[+-]\d\d:?\d\d)? "
-    rf"(?:([\w.-]+) ([\w./@()-]+)(?:\[\d+\])?: +|({_LEVEL}) +(?=\[))(.*)"
+    rf"(?:([\w.-]+) ([\w./@()-]+)(?:{PROCESS_ID})?: +|({_LEVEL}) +(?=\[))(.*)"
 )
 """Matches the most common formats. Its groups form a ``Header``."""
 
@@ -75,7 +76,7 @@ _STAMP = re.compile(
     r"(?P<zone>Z|[+-]\d\d:?\d\d| UTC| GMT| [+-]\d\d(?::?\d\d)?| [A-Z]{3,5}(?= [\w.-]+ \S+: ))?"
     r"(?: (?P<year>\d{4})(?=[\] ]))?(?P<bracket>\])? +"
 )
-_OTHER_STAMP = re.compile(rf"{ANY_TIMESTAMP}(?=[\w.-]+ (?:[\w./-]+\[\d+\]|kernel): )")
+_OTHER_STAMP = re.compile(rf"{ANY_TIMESTAMP}(?=[\w.-]+ (?:[\w./-]+{PROCESS_ID}|kernel): )")
 _UNREADABLE = "unknown 00:00"
 """The minute in the header of a line whose timestamp has an unknown format. ``LogClock`` rejects it."""
 _CONSOLE = re.compile(
@@ -89,9 +90,11 @@ _UPTIME = re.compile(r"\s*(?:<\d+>|kern +:\w+ *: )?\[(?:[ +]*\d+\.\d+|\w{3} ?\d\
 """Matches the prefixes of dmesg that have no complete date, including those of ``-x`` and ``-H``."""
 _SUBSYSTEM = re.compile(rf"(?:\b({_LEVEL}) +)?(\[(?:[A-Z]{{2,6}}|pcmk) *\] .*)")
 _OWN_HOST = re.compile(r"(?:\[\d+\] )?(?:([\w.-]+) )?corosync\b")
-_SYSLOG = re.compile(r"(?:\[\d+\] )?(?:([\w.-]++) ++)??(?:\w++\.[a-z]++ )?([\w./@()-]++)(?:\[\d+\])?: +(.*)")
+_SYSLOG = re.compile(
+    rf"(?:\[\d+\] )?(?:([\w.-]++) ++)??(?:\w++\.[a-z]++ )?([\w./@()-]++)(?:{PROCESS_ID})?: +(.*)"
+)
 _RFC_5424 = re.compile(r"([\w.-]+) ([\w./-]+) (?:\d+|-) \S+ (?:-|(?:\[[^\]]*\])+) +\ufeff?(.*)")
-_PACEMAKER = re.compile(r"([\w.-]+) (pacemaker[\w-]*) *\[\d+\] \(\S+\)\s+(.*)")
+_PACEMAKER = re.compile(rf"([\w.-]+) (pacemaker[\w-]*) *{PROCESS_ID} \(\S+\)\s+(.*)")
 _REPEAT = re.compile(r"(?:([\w.-]+) )?(last message repeated .*)")
 DEVICE_TIME = (
     r"(?<![\w/-])(?:"

@@ -66,6 +66,7 @@ _HA_MANAGER = tuple(
         ends=[
             rf"node '{_NODE}': state changed from 'fence'",
             rf"fencing: acknowledged - got agent lock for node '{_NODE}'",
+            rf"recover service '\S+' from fenced node '{_NODE}'",
         ],
     )
 )
