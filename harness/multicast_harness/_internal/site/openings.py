@@ -306,13 +306,12 @@ def ufw_commands(opening: Opening, direction: str, interface: str = "") -> tuple
     rule = f"allow {direction} on {interface}" if interface else f"allow {direction}"
     if opening.protocol:
         rule += f" proto {opening.protocol_name}"
-    if opening.ports:
-        end, addresses = ("from", opening.sources) if opening.is_source_port else ("to", opening.destinations)
-        rule += f" {end} {next(iter(addresses), 'any')} port {opening.port_range(':')}"
-    elif opening.sources:
-        rule += f" from {opening.sources[0]}"
-    else:
-        rule += f" to {opening.destinations[0] if opening.destinations else ALL_GROUPS[opening.version]}"
+    port = f" port {opening.port_range(':')}" if opening.ports else ""
+    if opening.sources or opening.is_source_port:
+        rule += f" from {next(iter(opening.sources), 'any')}{port if opening.is_source_port else ''}"
+    if (port and not opening.is_source_port) or not (port or opening.sources):
+        default = "any" if port else ALL_GROUPS[opening.version]
+        rule += f" to {next(iter(opening.destinations), default)}{port}"
     return f"ufw prepend {rule}", f"ufw delete {rule}"
 
 

@@ -141,19 +141,11 @@ def _ufw(rule: RuleLine, exemption: Exemption, direction: str) -> LastingChange:
 
 def _ufw_allow_commands(opening: Opening, direction: str) -> list[str]:
     """Return the ufw commands for an opening, one for each of its addresses."""
-    if not opening.sources and not opening.destinations:
-        addition, _undo = ufw_commands(opening, direction)
-        return [addition]
     # ufw knows few protocols by name, so a protocol without ports is accepted by address.
-    protocol = port = ""
-    if opening.ports:
-        protocol = f" proto {opening.protocol_name}"
-        port = f" port {opening.port_range(':')}"
-    allow = f"ufw prepend allow {direction}{protocol}"
-    if opening.sources:
-        target = f" to any{port}" if port else ""
-        return [f"{allow} from {address}{target}" for address in opening.sources]
-    return [f"{allow} to {address}{port}" for address in opening.destinations]
+    base = replace(opening, protocol=opening.protocol if opening.ports else 0, sources=(), destinations=())
+    parts = [replace(base, sources=(address,)) for address in opening.sources]
+    parts = parts or [replace(base, destinations=(address,)) for address in opening.destinations]
+    return [ufw_commands(part, direction)[0] for part in parts or [opening]]
 
 
 def _file_rules(exemption: Exemption, chain: str) -> tuple[str, ...]:
