@@ -4,43 +4,21 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..configs.base.line_coverage import LineCoverage
 from ..configs.base.ports import parse_port_list
-from ..configs.syntax.junos_paths import split_options, split_values, split_words, tree
+from ..configs.syntax.junos_commands import EDITING_VERBS, NAVIGATION, JunosCommand, JunosSession
+from ..configs.syntax.junos_paths import tree
 from ..configs.syntax.junos_tree import JunosNode
 from ..outputs.base.text import Line
 from .editor import Command, CommandError, Editor, Entry
 from .status import TicketLineStatus
 
 _Path = tuple[str, ...]
-_VERBS = (
-    "set",
-    "delete",
-    "deactivate",
-    "activate",
-    "edit",
-    "top",
-    "up",
-    "exit",
-    "quit",
-    "commit",
-    "configure",
-    "rename",
-    "copy",
-    "insert",
-    "wildcard",
-    "rollback",
-    "show",
-    "run",
-    "annotate",
-    "status",
-    "save",
-)
 _WITHOUT_EFFECT = {
     TicketLineStatus.NAVIGATION: re.compile(
-        r"configure(?: private| exclusive)?|load set terminal|edit|cli|\^D|\{[\w:-]+\}"
+        r"configure(?: private| exclusive)?|load set terminal|cli|\^D|\{[\w:-]+\}"
     ),
     TicketLineStatus.READ_ONLY: re.compile(r"(?:run )?(?:show|status|ping|traceroute)(?: [^;]*)?"),
     TicketLineStatus.SAVE: re.compile(r"save \S+"),
@@ -49,15 +27,6 @@ _WITHOUT_EFFECT = {
 _COMMIT_OPTIONS = re.compile(
     r'(?: *(?:check|and-q\S*|sync\w*|full|conf\w*(?: \d+)?|comment (?:"[^"]*"|\S+)|\| display detail))*'
 )
-_KEYWORDS = {
-    r"": ("interfaces", "vlans", "protocols", "system"),
-    r"interfaces (?!interface-range)\S+": ("unit", "description", "disable", "ether-options"),
-    r"interfaces \S+ unit \d+": ("family", "description", "disable"),
-    r"interfaces .* family": ("ethernet-switching",),
-    r"interfaces .* ethernet-switching": ("vlan", "interface-mode", "port-mode"),
-    r"interfaces .* ethernet-switching vlan": ("members",),
-}
-"""Maps a hierarchy level to the keywords that may be abbreviated at that level."""
 _ONE_VALUE = re.compile(
     r"speed|link-speed|link-mode|periodic|minimum-links|device-count|time-zone|location|contact|input|output"
     r"|encapsulation|vni|\S*(?:priority|interval|-time|timeout|metric|preference)|cost|(?:peer|local)-as"
@@ -90,7 +59,7 @@ class JunosEditor(Editor):
     def __init__(self, lines: Sequence[Line], ports: Collection[str]) -> None:
         super().__init__()
         self._ports = ports
-        self._levels: list[_Path] = [()]
+        self._session = JunosSession()
         self._not_found: dict[Command, _Path] = {}
         coverage = LineCoverage(source="", lines=lines)
         self._load(tree(coverage), ())
@@ -140,21 +109,15 @@ class JunosEditor(Editor):
                     self._doubt(f"the configuration has no interface {name}", entry.causes)
 
     def _execute(self, text: str) -> TicketLineStatus:
-        text = text.strip()
-        if banner := re.fullmatch(r"(?:\{[\w:-]+\})?\[edit ?(.*)\]", text):
-            self._levels.append(split_words(banner[1]))
-            return TicketLineStatus.NAVIGATION
-        first, _, rest = text.partition(" ")
-        verb, words = _complete(first, _VERBS), split_words(rest)
+        command = self._session.interpret(text)
+        verb, rest, words = command.verb, command.rest, command.words
         for status, pattern in _WITHOUT_EFFECT.items():
             if pattern.fullmatch(f"{verb} {rest}".strip()):
                 return status
         self.is_live = verb == "commit" and words[:1] != ("check",)
-        status = (
-            TicketLineStatus.NAVIGATION
-            if verb in {"edit", "up", "exit", "quit"}
-            else TicketLineStatus.NO_EFFECT
-        )
+        if verb == NAVIGATION:
+            return TicketLineStatus.NAVIGATION
+        status = TicketLineStatus.NO_EFFECT
         match verb, words:
             case "commit", _ if _COMMIT_OPTIONS.fullmatch(rest):
                 self._commits += [list(self.entries)] if self.is_live else []
@@ -164,37 +127,11 @@ class JunosEditor(Editor):
                 status = TicketLineStatus.SAVE if self.is_live else TicketLineStatus.READ_ONLY
             case "rollback", () | (_,):
                 self._roll_back(rest or "0")
-            case "edit", _:
-                self._levels.append(self._path(words))
-            case "top", _:
-                status = self._at_top(rest)
-            case "up", () | (_,) if rest.isdecimal() or not rest:
-                self._up(int(rest[:2] or 1))
-            case "exit" | "quit", () | ("configuration-mode",):
-                self._levels = self._levels[:-1] if self._levels[1:] and not words else [()]
             case "wildcard", ("range", *_):
-                self._apply_range(rest.partition(" ")[2])
+                self._apply_range(rest.partition(" ")[2], command.level)
             case _:
-                self._edit(verb, words)
+                self._edit(command)
         return status
-
-    def _at_top(self, command: str) -> TicketLineStatus:
-        """Apply ``top``. If a command other than ``edit`` follows, the hierarchy level stays the same."""
-        levels, self._levels = self._levels, [()]
-        if not command:
-            return TicketLineStatus.NAVIGATION
-        try:
-            return self._execute(command)
-        finally:
-            self._levels = self._levels if self._levels[-1] else levels
-
-    def _up(self, count: int) -> None:
-        path = self._levels[-1]
-        for _ in range(count):
-            # A keyword and its identifier, such as "unit 0", form a single level.
-            is_pair = len(path) > 2 and path[-2] in {"unit", "family", "interface", "vlan", "term", "filter"}
-            path = path[: -2 if is_pair or path[-2:-1] == ("interface-range",) else -1]
-        self._levels.append(path)
 
     def _roll_back(self, number: str) -> None:
         if number not in map(str, range(len(self._commits))):
@@ -202,53 +139,40 @@ class JunosEditor(Editor):
         self._remove(self.entries, set(self.entries) - set(self._commits[-1 - int(number)]))
         self.entries[:] = self._commits[-1 - int(number)]
 
-    def _apply_range(self, text: str) -> None:
+    def _apply_range(self, text: str, level: _Path) -> None:
         """Apply a command once for each number in its bracketed ranges."""
         match = _RANGE.search(text)
         if match is None:
-            self._execute(text)
+            self._edit(replace(JunosSession().interpret(text), level=level))
             return
         if (numbers := parse_port_list(match[1])) is None:
             raise CommandError("this is not a valid range")
         size = len(self.entries)
         for number in numbers:
-            self._apply_range(text[: match.start()] + number + text[match.end() :])
+            self._apply_range(text[: match.start()] + number + text[match.end() :], level)
         if len(self.entries) < size:  # a range may include ports that have nothing to delete
             self._not_found.pop(self._causes[0], None)
 
-    def _path(self, words: Sequence[str]) -> _Path:
-        """Return the absolute path of a statement, with abbreviations and ``ge-0/0/1.0`` written in full."""
-        path = self._levels[-1]
-        for word in words:
-            keywords = (value for level, value in _KEYWORDS.items() if re.fullmatch(level, " ".join(path)))
-            name, dot, unit = word.partition(".")
-            if path == ("interfaces",) and dot:
-                path += (name, "unit", unit)
-            else:
-                path += (_complete(word, next(keywords, ())),)
-        if not path:
-            raise CommandError("this command does not name a statement")
-        return path
-
     # --- statements -----------------------------------------------------------------------------------------
 
-    def _edit(self, verb: str, words: Sequence[str]) -> None:
+    def _edit(self, command: JunosCommand) -> None:
+        verb, words = command.verb, command.words
         keywords = {"rename": {"to"}, "copy": {"to"}, "insert": {"before", "after"}}.get(verb, set())
         if at := next((index for index, word in enumerate(words) if word in keywords), 0):
-            source, name = self._path(words[:at]), words[at + 1 :]
+            source, name = command.path(words[:at]), words[at + 1 :]
             self._relocate(verb, source, (*source[: -len(name)], *name), is_after=words[at] == "after")
             return
-        if verb not in {"set", "delete", "deactivate", "activate"}:
+        if verb not in EDITING_VERBS:
             raise CommandError("the effect of this command on the configuration is unknown")
-        for option in split_options(self._path(words)):
-            start, values = split_values(option)
-            for value in values:
-                if verb == "set":
-                    self._set((*start, value))
-                elif verb == "delete":
-                    self._delete((*start, value))
-                else:
-                    self._activate((*start, value), is_active=verb == "activate")
+        if not (command.level or words):
+            raise CommandError("this command does not name a statement")
+        for path in command.statements():
+            if verb == "set":
+                self._set(path)
+            elif verb == "delete":
+                self._delete(path)
+            else:
+                self._activate(path, is_active=verb == "activate")
 
     def below(self, path: _Path) -> list[Statement]:
         """Return the statements whose path starts with ``path``."""
@@ -330,9 +254,3 @@ def has_one_value(keyword: str) -> bool:
     """Return whether a new value of a keyword is known to replace the old value."""
     is_parsed = JunosNode(word=keyword, children={"": JunosNode(word="")}).has_value
     return is_parsed or _ONE_VALUE.fullmatch(keyword) is not None
-
-
-def _complete(word: str, keywords: Sequence[str]) -> str:
-    """Return the only keyword that starts with a word, or the word itself if there is no such keyword."""
-    matches = [keyword for keyword in keywords if keyword.startswith(word)]
-    return matches[0] if len(matches) == 1 else word

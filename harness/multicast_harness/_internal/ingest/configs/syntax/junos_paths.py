@@ -2,8 +2,8 @@
 
 Commands such as ``set`` contain complete paths. In the curly-brace notation, nested blocks form the path. A
 banner (``[edit protocols]``) or a command at a prompt (``show igmp-snooping``) sets the path prefix for the
-lines after it. The syntax follows the Junos CLI user guide and the output of ``show configuration``,
-including ``| display set``.
+lines after it. ``junos_commands`` interprets the commands. The syntax follows the Junos CLI user guide and
+the output of ``show configuration``, including ``| display set``.
 """
 
 from __future__ import annotations
@@ -14,22 +14,29 @@ from dataclasses import dataclass, field
 
 from multicast_harness._internal.ingest.outputs.base.text import Line
 from ..base.line_coverage import SECOND_CONFIGURATION, LineCoverage
+from .junos_commands import (
+    BANNER,
+    EDITING_VERBS,
+    NAVIGATION,
+    JunosCommand,
+    JunosSession,
+    split_words,
+    unquoted,
+)
 from .junos_tree import JunosNode
 
-_BANNER = re.compile(r"^(?:\{[\w:.-]+\})?\s*\[edit(?P<path>(?: [^\[\]]*)?)\]$")
 _ROLE = re.compile(r"^\{[\w-]+(?::[\w-]+)?\}$")
 """Matches the routing engine role printed above the prompt, such as ``{master:0}``."""
 _PROMPT = re.compile(r"^[\w.-]+@[\w.-]+(?P<mode>[>#%]) ?(?P<command>.*)$")
-_WALK = re.compile(r"^(?:show configuration\b.*|edit [^;{]*|top|up|exit)$")
+_WALK = re.compile(r"^(?:show configuration\b.*|edit [^;{]*|top(?: [^;{]*)?|up(?: \d+)?|exit)$")
 """Matches Junos CLI navigation commands, such as ``edit`` and ``top``, that were pasted without a prompt."""
 _SESSION = re.compile(r"configure(?: private| exclusive)?$|commit(?: [^;{]*)?$")
-_WITHOUT_EFFECT = re.compile(r"commit|configure|help|quit|run|save|status")
+_WITHOUT_EFFECT = re.compile(r"|annotate|commit|configure|help|(?:un)?protect|run|save|status")
 _COMMENT = re.compile(r'^((?:[^"#]|"[^"]*")*?) #.*')
-_UNIT = re.compile(r"(?P<port>[\w/:-]+)\.(?P<unit>\d+)")
 _COMPARED = re.compile(r"^[+-] ")
 """Matches the added and removed lines of ``show | compare``."""
+_REMOVAL = 'the removals of "show | compare" are not applied; give the resulting configuration'
 _SETTING = re.compile(r"^(?:set|delete|deactivate|activate|insert|rename|copy|annotate|protect|unprotect) ")
-_SET_WORD = re.compile(r'"(?:[^"\\]|\\.)*"|"[^"]*$|[^\s"]+')
 _TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|".*$|/\*|#.*$|<[^<>\s]*>|[{};]|[^\s{};"]+')
 _TAGS = frozenset(("inactive:", "active:", "replace:", "delete:", "protect:", "unprotect:"))
 _MAX_DEPTH = 60
@@ -43,9 +50,6 @@ _TOPS = re.compile(
 )
 _HOLD_TOPS = {("groups",), ("logical-systems",), ("routing-instances",)}
 """The Junos hierarchies in which top-level keywords can be nested."""
-_WITH_VALUE = re.compile(
-    r"description|interface-mode|l3-interface|mtu|native-vlan-id|port-mode|vlan-id|vlan-range"
-)
 _PORT = re.compile(r"^(?:(?:ge|xe|et|fe|mge)-\d+/\d+/\d+|(?:ae|reth)\d+|irb|vlan|lo0|me0|vme|fxp0|em0)$")
 
 
@@ -57,8 +61,7 @@ class _Reader:
 
     coverage: LineCoverage
     root: JunosNode = field(default_factory=lambda: JunosNode(word=""))
-    edited: tuple[str, ...] = ()
-    """The hierarchy path from the most recent ``[edit ...]`` banner."""
+    session: JunosSession = field(default_factory=JunosSession)
     shown: tuple[str, ...] = ()
     """The hierarchy path of the configuration section that the input is currently displaying."""
     blocks: list[tuple[str, ...]] = field(default_factory=list)
@@ -80,39 +83,37 @@ class _Reader:
     is_at_end: bool = False
     """Whether the parser has reached the configuration of another switch in the same input."""
 
-    # --- position in the hierarchy --------------------------------------------------------------------------
+    # --- commands -------------------------------------------------------------------------------------------
 
-    def banner(self, line: Line, path: str) -> None:
-        """Handle a Junos banner such as ``[edit protocols]``, which sets the hierarchy level of the following
-        lines.
-        """
-        self.edited = self.shown = split_words(path)
-        self._begin(line)
-
-    def command(self, line: Line, command: str, *, configures: bool) -> None:
-        """Handle a command typed at a prompt."""
-        words = split_words(command.partition("|")[0])
-        if _SETTING.match(command):
-            self.setting(line, command)
-            return
-        if words[:2] == ("show", "configuration"):
-            self.shown = words[2:]
-        elif configures and words[:1] == ("show",):
-            self.shown = (*self.edited, *words[1:])
-        elif configures and words[:1] == ("edit",):
-            self.edited = self.shown = (*self.edited, *words[1:])
-        elif configures and words[:1] in {("top",), ("exit",)}:
-            self.edited = self.shown = ()
-        elif configures and words[:1] == ("up",):
-            self.edited = self.shown = self.edited[:-1]
-        elif configures and words and not _WITHOUT_EFFECT.fullmatch(words[0]):
-            self.coverage.mark_not_understood(line, "this command is not supported")
-            return
+    def command(self, line: Line, text: str) -> None:
+        """Handle a banner, or a command of the configuration mode."""
+        command = self.session.interpret(_COMMENT.sub(r"\1", text))
+        if command.verb in EDITING_VERBS:
+            self._edit(command, line)
+        elif command.verb == "show":
+            words = split_words(command.rest.partition("|")[0])
+            self._begin(line, words[1:] if words[:1] == ("configuration",) else command.path(words))
+        elif command.verb == NAVIGATION or _WITHOUT_EFFECT.fullmatch(command.verb):
+            self._begin(line, self.session.level)
         else:
-            self.shown = self.edited if configures else ()
-        self._begin(line)
+            name = f"the {command.verb}" if command.verb in {"rename", "copy"} else "this"
+            self.coverage.mark_not_understood(line, f"{name} command is not supported")
 
-    def _begin(self, line: Line) -> None:
+    def at_prompt(self, line: Line, text: str, *, configures: bool) -> None:
+        """Handle a command at a prompt. Outside the configuration mode, it can only display statements."""
+        if configures or _SETTING.match(text):
+            self.command(line, text)
+            return
+        words = split_words(text.partition("|")[0])
+        self._begin(line, words[2:] if words[:2] == ("show", "configuration") else ())
+
+    def is_absolute(self, text: str) -> bool:
+        """Return whether a command without a prompt starts at the top, as those of ``display set`` do."""
+        first, level = "".join(split_words(text)[1:2]), self.session.level[:1]
+        return (first,) == level or (_TOPS.fullmatch(first) is not None and level not in _HOLD_TOPS)
+
+    def _begin(self, line: Line, shown: tuple[str, ...]) -> None:
+        self.shown = shown
         self.blocks.clear()
         self._end()
         if self.shown and len(self.shown) < _MAX_DEPTH:
@@ -120,36 +121,14 @@ class _Reader:
         else:
             self.coverage.mark_irrelevant(line)
 
-    # --- set and related commands ---------------------------------------------------------------------------
-
-    def setting(self, line: Line, text: str) -> None:
-        """Handle a command such as ``set``, ``delete`` or ``deactivate``."""
-        verb, *words = split_words(_COMMENT.sub(r"\1", text))
-        if words[:1] == ["interfaces"] and (unit := _UNIT.fullmatch("".join(words[1:2]))):
-            words[1:2] = unit["port"], "unit", unit["unit"]
-        path = self._absolute(words)
-        if not path or len(path) > _MAX_DEPTH:
+    def _edit(self, command: JunosCommand, line: Line) -> None:
+        if len(command.level) + len(command.words) > _MAX_DEPTH:
             return
-        if verb == "set":
-            for statement in split_options(path):
-                before, values = split_values(statement)
-                for value in values:
-                    self.put((*before, value), line)
-        elif verb in {"delete", "deactivate", "activate"}:
-            self._alter(verb, path, line)
-        elif verb in {"rename", "copy"}:
-            self.coverage.mark_not_understood(line, f"the {verb} command is not supported")
-        elif verb in {"annotate", "protect", "unprotect"}:
-            self.coverage.mark_irrelevant(line)
-
-    def _absolute(self, words: Sequence[str]) -> tuple[str, ...]:
-        """Make a relative statement path absolute by prefixing the path from the last ``[edit
-        ...]`` banner.
-        """
-        is_whole = words[:1] == list(self.edited[:1]) or (
-            words[:1] and _TOPS.fullmatch(words[0]) and self.edited[:1] not in _HOLD_TOPS
-        )
-        return tuple(words) if is_whole else (*self.edited, *words)
+        for path in command.statements():
+            if command.verb == "set":
+                self.put(path, line)
+            else:
+                self._alter(command.verb, path, line)
 
     def _alter(self, verb: str, path: tuple[str, ...], line: Line) -> None:
         above = self.root
@@ -192,7 +171,7 @@ class _Reader:
         if self.opened_list >= 0 and word.endswith("]"):
             word = word[:-1]
         if word:
-            self.words.append(_unquoted(word))
+            self.words.append(unquoted(word))
 
     def _mark(self, mark: str, line: Line) -> None:
         block = self.blocks[-1] if self.blocks else self.shown
@@ -293,21 +272,19 @@ def tree(coverage: LineCoverage) -> JunosNode:
         if not text or reader.in_comment:
             reader.curly(line, text)
             reader.closers.append(line)
-        elif (banner := _BANNER.match(text)) is not None:
-            reader.banner(line, banner["path"])
+        elif BANNER.fullmatch(text) or _WALK.match(text):
+            reader.command(line, text)
         elif _ROLE.match(text) or _SESSION.match(text) or text.startswith("#"):
             coverage.mark_irrelevant(line)
         elif (prompt := _PROMPT.match(text)) is not None:
-            reader.command(line, prompt["command"].strip(), configures=prompt["mode"] == "#")
-        elif _WALK.match(text):
-            reader.command(line, text, configures=not text.startswith("show"))
+            reader.at_prompt(line, prompt["command"].strip(), configures=prompt["mode"] == "#")
         elif _SETTING.match(text) and text[-1] not in "{;":
-            reader.setting(line, text)
-        elif reader.edited and _COMPARED.match(text):
+            reader.command(line, f"top {text}" if reader.is_absolute(text) else text)
+        elif reader.session.level and _COMPARED.match(text):
             if text[0] == "+":
                 reader.curly(line, text[1:])
             else:
-                coverage.mark_irrelevant(line)
+                coverage.mark_not_understood(line, _REMOVAL)
         else:
             reader.curly(line, text)
     reader.finish()
@@ -351,37 +328,3 @@ def _is_open(text: str) -> bool:
     return (
         '"' in text and (text.count('"') - text.count('\\"')) % 2 == 1 and not text.lstrip().startswith("#")
     )
-
-
-def split_words(text: str) -> tuple[str, ...]:
-    """Split a Junos command into words. A quoted string is one word, without its quotes."""
-    return tuple(_unquoted(word) for word in _SET_WORD.findall(text))
-
-
-def _unquoted(word: str) -> str:
-    return word.strip('"') if word.startswith('"') else word
-
-
-def split_options(path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
-    """Split a Junos command that sets several options into one statement path per option.
-
-    The options are at the same hierarchy level, and a new option starts after each value.
-    """
-    ends = (at for at, word in enumerate(path[:-2]) if at > 1 and _WITH_VALUE.fullmatch(word))
-    at = next(ends, None)
-    if at is None:
-        yield path
-    else:
-        yield path[: at + 2]
-        yield from split_options((*path[:at], *path[at + 2 :]))
-
-
-def split_values(path: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Split a statement path into its keywords and its values.
-
-    The values are the last word or a bracketed list.
-    """
-    if path[-1].endswith("]") and (at := next((n for n, word in enumerate(path) if word[0:1] == "["), 0)):
-        values = " ".join(path[at:]).strip("[] ").split()
-        return path[:at], tuple(values)
-    return path[:-1], path[-1:]
