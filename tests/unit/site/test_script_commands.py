@@ -58,7 +58,6 @@ def first_lines(script):
         ('die() { echo "$1"; exit 1; }; iptables -F || die failed', 1),
         ("/bin/sh -ec 'test -e /a && iptables -F; iptables -X'", 2),
         ('bash -c "logger done"', 0),
-        ("sh -c $CODE; sh -c /opt/true", 2),
         ("echo 0 2> /dev/null > $FILE", 1),
         ("A=1; B=2; smcroute $A; smcroute $B", 4),
         ("sh -x 'true'", 1),
@@ -123,6 +122,52 @@ def test_handler_of_an_error_is_required_only_if_the_error_can_depend_on_the_hos
 )
 def test_command_that_runs_for_each_input_cannot_be_traced(code, is_opaque):
     assert parse_shell_script(f"true\n{code}".encode()).opaque_lines == ({2} if is_opaque else set())
+
+
+@pytest.mark.parametrize(
+    ("code", "is_opaque"),
+    [
+        ("timeout 10 sh -c 'test -e /a && iptables -F'", True),
+        ("nohup /bin/bash -c 'iptables -F' &", True),
+        ("ip netns exec blue sh -c 'iptables -F'", True),
+        ("bash -e -c 'iptables -F'", True),
+        ("bash -o pipefail -c 'iptables -F'", True),
+        ("sh -c $CODE", True),
+        ('sh -c "$CODE"', True),
+        ("$SHELL -c 'iptables -F'", True),
+        ("sh <<END\niptables -F\nEND\n", True),
+        ("bash -euo pipefail <<END\niptables -F\nEND\n", True),
+        ("echo 'iptables -F' | sudo sh -s start", True),
+        (". /dev/stdin < /etc/commands", True),
+        ("RESULT=$(env sh -c 'iptables -F')", True),
+        ("eval 'iptables -F'", True),
+        ("flock /run/lock/a -c 'iptables -F'", True),
+        ("su root --command='iptables -F'", True),
+        ("trap 'iptables -F' TERM", True),
+        ("sh -c 'test -e /a && iptables -F'", False),
+        ("timeout 10 bash -eu /opt/local.sh -c", False),
+        ("flock /run/lock/a iptables -F", False),
+        (". /etc/default/local", False),
+        ("logger started by bash", False),
+        ("trap 'iptables -F' ERR; trap undo EXIT", False),
+        ("case $1 in stop) eval $UNDO;; esac", False),
+    ],
+)
+def test_shell_code_that_another_command_runs_cannot_be_traced(code, is_opaque):
+    assert parse_shell_script(f"true\n{code}".encode()).opaque_lines == ({2} if is_opaque else set())
+
+
+@pytest.mark.parametrize(
+    ("path", "line"),
+    [
+        (INTERFACES, " up timeout 10 sh -c 'iptables -F'"),
+        (UNIT, "ExecStart=/bin/bash -e -c 'iptables -F'"),
+        (UNIT, "ExecStart=flock /run/lock/a -c 'iptables -F'"),
+        (RULES, 'KERNEL=="ib*", RUN+="/bin/sh -e -c \'iptables -F\'"'),
+    ],
+)
+def test_indirect_shell_code_in_a_configuration_file_cannot_be_traced(path, line):
+    assert parse_embedded_commands(path, f"# A comment\n{line}\n".encode()).opaque_lines == {2}
 
 
 @pytest.mark.parametrize(

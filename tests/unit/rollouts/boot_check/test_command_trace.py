@@ -199,7 +199,7 @@ def test_each_version_gets_only_its_own_marks():
 )
 def test_mark_follows_the_name_of_an_embedded_command(path, text):
     host = trace({}, {path: text.replace("MARK", "")})
-    redirection = f" 7>{scripts.MARKS}/{host.marks[0]} 7>&-"
+    redirection = f" 7>|{scripts.MARKS}/{host.marks[0]} 7>&-"
     assert host.marked_disks()[1][path].text == text.replace("MARK", redirection)
 
 
@@ -222,6 +222,7 @@ def test_udev_rule_gets_a_further_program():
         "exec 7> output\nfalse && tool skipped\ntool ran >&7; cat output",
         'sh -c "tool ran\ntrue || tool skipped"',
         "for word in 1 2; do\n  tool ran $word; continue\n  tool skipped\ndone",
+        "set -C\nfor word in 1 2; do tool ran $word; done\nfalse && tool skipped",
         "echo x | exec tool ran\nset -e; false\ntool skipped",
     ],
 )

@@ -26,7 +26,7 @@ from . import scripts
 from .disks import DiskFile, HostDisks, is_applied_at_once
 
 _Disk = dict[str, DiskFile]
-_REDIRECTION = re.compile(rf" \d>{scripts.MARKS}/[\w-]+ \d>&-")
+_REDIRECTION = re.compile(rf" \d>\|{scripts.MARKS}/[\w-]+ \d>&-")
 _DESCRIPTOR = re.compile(rb"\b([3-9])[<>]|&([3-9])\b|-u ?([3-9])\b|flock [^\n]*\b([3-9])\b")
 
 
@@ -63,7 +63,7 @@ class TracedFile:
             if isinstance(command, UdevRule):
                 addition = f', RUN+="/usr/bin/truncate -s 0 {mark}"'
             else:
-                addition = f" {descriptor}>{mark} {descriptor}>&-"
+                addition = f" {descriptor}>|{mark} {descriptor}>&-"  # ">" would fail after "set -C".
             parts += [content[position:slot], addition.encode()]
             position = slot
         return replace(self.file, content=b"".join(parts) + content[position:])

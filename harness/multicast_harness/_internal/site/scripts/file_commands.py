@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
-from .shell_lines import is_shell_script
+from .shell_lines import is_shell_script, runs_shell_code
 from .shell_syntax import ShellCommand, ShellScript, parse_shell_script, unparsed_script
 from .startup_lines import parse_startup_file
 
@@ -82,6 +82,9 @@ def _shell_calls(statement: re.Match[bytes]) -> Iterator[ShellScript]:
     for call in _SHELL_CALL.finditer(statement[0]):
         code = re.sub(rb"\$\$(\w)", rb"$_\1", call[0]).replace(b"$$", b" $")  # The offsets must not change.
         yield parse_shell_script(code, offset=statement.start() + call.start())
+    remainder = _SHELL_CALL.sub(b"", statement[0]).decode("latin-1")
+    if runs_shell_code(re.findall(r"""[^\s"'=\\]+""", remainder)):
+        yield unparsed_script(statement[0])
 
 
 def _start_commands(content: bytes) -> Iterator[tuple[range, ShellScript]]:

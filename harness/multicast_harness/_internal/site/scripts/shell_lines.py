@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Sequence
 from contextlib import suppress
 
 QUIET = re.compile(r"[0-9&]*>{1,2} ?/dev/null|2>&1")
@@ -12,6 +13,12 @@ CONDITIONAL = re.compile(
     r"(?:^|[;&|(] ?)(?:\[|test|if|while|false)\s|\|\|(?! ?(?:\S*/)?(?:true|:|exit 0)(?!\w))"
 )
 SHELLS = frozenset({"sh", "bash", "dash"})
+_ANY_SHELL = re.compile(r"(?:a|ba|da|k|z)?sh|\$\{?(?:SHELL|BASH)\}?")
+_SCRIPT_ARGUMENTS = re.compile(r"(?:[-+][aefnuvx]*(?:o \w+)? |--\w* )*(?![-+<]|/dev/)\S")
+"""Matches the start of the arguments with which a shell reads its code from a file."""
+_CODE_OPTION = re.compile(r"-[a-z]*c|--command(?:=.*)?", re.DOTALL)
+_WITH_CODE_OPTION = frozenset({"su", "runuser", "sg", "flock", "script"})
+_WITH_CODE = frozenset({"eval", "at", "batch", "watch", "parallel"})
 _INTERPRETER = re.compile(r"#![ \t]*(?:\S*/env[ \t]+(?:-S[ \t]+)?)?(\S+)")
 _COMMAND = re.compile(r"""(?:"[^"]*"|'[^']*'|\\;|[^;&|])+""")
 _QUOTING = re.compile(r"""["']|\\;""")
@@ -43,6 +50,18 @@ def is_shell_script(text: str) -> bool:
     """Return whether the first line of a file names a Bourne shell as its interpreter."""
     interpreter = _INTERPRETER.match(text)
     return interpreter is not None and interpreter[1].rpartition("/")[2] in SHELLS
+
+
+def runs_shell_code(words: Sequence[str]) -> bool:
+    """Return whether a command, or one that it wraps, runs shell code from its arguments or its input."""
+    for index, word in enumerate(words):
+        program, arguments = word.rpartition("/")[2], words[index + 1 :]
+        is_shell = _ANY_SHELL.fullmatch(program) or (index == 0 and program in {".", "source"})
+        if is_shell and not _SCRIPT_ARGUMENTS.match(" ".join(arguments)):
+            return True
+        if program in _WITH_CODE_OPTION and any(map(_CODE_OPTION.fullmatch, arguments)):
+            return True
+    return not _WITH_CODE.isdisjoint(word.rpartition("/")[2] for word in words[:1])
 
 
 def is_plain(code: str) -> bool:

@@ -13,7 +13,7 @@ import tree_sitter_bash
 from tree_sitter import Language, Node, Parser
 
 from .kernel_commands import Subject, parse_kernel_command
-from .shell_lines import SHELLS
+from .shell_lines import SHELLS, runs_shell_code
 
 _LANGUAGE = Language(tree_sitter_bash.language())
 _BLOCKS = frozenset({"program", "compound_statement", "subshell", "do_group", "case_item", "else_clause"})
@@ -51,7 +51,7 @@ class ShellScript:
     control_lines: frozenset[int] = frozenset()
     """The lines that can influence other commands, such as conditions and assignments."""
     opaque_lines: frozenset[int] = frozenset()
-    """The lines whose commands have no slot, because of their language, their syntax or a call by xargs."""
+    """The lines whose commands have no slot, because of their language, their syntax or an indirect call."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -127,8 +127,8 @@ class _Walk:
         words = _words(node) if node.type == "command" else ()
         if len(words) > 2 and words[0].rpartition("/")[2] in SHELLS and re.fullmatch(r"-\w*c", words[1]):
             code = node.children_by_field_name("argument")[1]
-            if code.type in {"string", "raw_string"}:
-                source = (code.text or b"")[1:-1]
+            source = (code.text or b"")[1:-1]
+            if code.type == "raw_string" or (code.type == "string" and not source.startswith((b"$", b"`"))):
                 self.has_error |= _ESCAPED_QUOTE.search(source) is not None
                 offset, line = context.offset + code.start_byte + 1, context.line + code.start_point.row
                 self.read(source, replace(context, offset=offset, line=line))
@@ -158,7 +158,7 @@ def parse_shell_script(source: bytes, *, offset: int = 0) -> ShellScript:
             control_lines.update(command.lines)
     ordered = [command for command in required if command in effective]
     opaque_lines: set[int] = set()
-    for command in filter(_runs_for_each_input, ordered):
+    for command in (*filter(_runs_for_each_input, ordered), *filter(_runs_untraced_code, required)):
         opaque_lines.update(command.lines)
     return ShellScript(
         commands=_with_shared_slots(ordered, source, offset),
@@ -273,6 +273,13 @@ def _runs_for_each_input(command: _SimpleCommand) -> bool:
     if program == "find":
         return not {"-exec", "-execdir"}.isdisjoint(command.words)
     return program == "xargs" and len(command.words) > 1
+
+
+def _runs_untraced_code(command: _SimpleCommand) -> bool:
+    """Return whether a command runs shell code that is not a part of the syntax tree."""
+    if command.program == "trap":  # The body of a function is traced, and a boot need not cause an error.
+        return " " in "".join(command.words[1:2]) and command.words[2:] != ("ERR",)
+    return runs_shell_code(command.words) and parse_kernel_command(command.words).subject is not Subject.NONE
 
 
 def _has_effect(command: _SimpleCommand, functions: set[str]) -> bool:
