@@ -1,7 +1,11 @@
 """A changed sysctl has a risk unless a table lists the change as harmless."""
 
 import pytest
-from multicast_harness._internal.site.host_settings.sysctl_changes import compare_sysctls
+from multicast_harness._internal.site.host_settings.sysctl_changes import (
+    can_pass_boot,
+    compare_sysctls,
+    is_tuning,
+)
 
 INTERFACES = ("vmbr0", "bond0.20")
 
@@ -10,7 +14,6 @@ INTERFACES = ("vmbr0", "bond0.20")
     ("path", "safe", "risky"),
     [
         ("net/ipv4/ip_forward", "1", "0"),
-        ("net/ipv4/conf/bond0.20/proxy_arp", "1", "0"),
         ("net/ipv6/conf/vmbr0/accept_ra", "2", "0"),
         ("net/ipv6/conf/all/disable_ipv6", "0", "1"),
         ("net/bridge/bridge-nf-call-iptables", "0", "1"),
@@ -63,7 +66,13 @@ def test_values_that_the_files_of_a_node_do_not_set_are_ignored(path):
         ("net/ipv4/conf/vmbr0/arp_ignore", "0", "8", False),
         ("net/ipv6/conf/vmbr0/accept_ra", "2", "1", False),
         ("net/ipv6/conf/vmbr0/addr_gen_mode", "0", "1", False),
+        ("net/ipv4/conf/bond0.20/proxy_arp", "1", "0", False),
+        ("net/ipv4/conf/bond0.20/proxy_arp", "0", "1", False),
+        ("net/ipv4/conf/vmbr9/proxy_arp", "0", "1", False),
+        ("net/ipv4/conf/all/route_localnet", "0", "1", False),
         ("net/core/somaxconn", "4096", "16", False),
+        ("net/core/somaxconn", "65535", "8192", False),
+        ("net/ipv4/tcp_max_syn_backlog", "128", "256", False),
         ("net/core/somaxconn", "4096", "65535", True),
         ("net/ipv4/tcp_rmem", "4096 131072 6291456", "4096 87380 16777216", True),
         ("net/ipv4/tcp_keepalive_time", "7200", "600", True),
@@ -76,3 +85,47 @@ def test_change_has_a_risk_unless_it_is_listed_as_harmless(path, old, new, is_ha
     (change,) = compare_sysctls({path: old}, {path: new}, INTERFACES)
 
     assert bool(change.risk) is not is_harmless
+
+
+@pytest.mark.parametrize(("accept_ra", "is_harmless"), [("0", True), ("1", False), ("2", True)])
+@pytest.mark.parametrize("scope", ["all", "vmbr0"])
+def test_ipv6_forwarding_has_a_risk_if_it_ends_the_use_of_advertisements(scope, accept_ra, is_harmless):
+    path = f"net/ipv6/conf/{scope}/forwarding"
+    old = {path: "0", "net/ipv6/conf/vmbr0/accept_ra": accept_ra, "net/ipv6/conf/bond0.20/accept_ra": "0"}
+
+    (change,) = compare_sysctls(old, old | {path: "1"}, INTERFACES)
+
+    assert bool(change.risk) is not is_harmless
+
+
+@pytest.mark.parametrize(
+    ("key", "old", "new", "is_raised"),
+    [
+        ("fs.file-max", "", "65536", False),
+        ("kernel.pid_max", "", "65536", False),
+        ("kernel.pid_max", "", "4194304", True),
+        ("kernel.pid_max", "32768", "65536", True),
+        ("net.core.somaxconn", "", "1024", False),
+        ("net.core.somaxconn", "8192", "4096", False),
+        ("net.core.somaxconn", "8192", "", False),
+        ("fs.inotify.max_user_watches", "", "128", False),
+        ("fs.inotify.max_user_instances", "", "512", True),
+        ("net.ipv4.tcp_rmem", "", "4096 87380 4194304", False),
+        ("net.ipv4.tcp_rmem", "", "4096 512 16777216", False),
+    ],
+)
+def test_limit_is_compared_with_its_default_if_the_old_value_is_unknown(key, old, new, is_raised):
+    assert is_tuning(key, old, new) is is_raised
+
+
+@pytest.mark.parametrize(
+    ("path", "value", "can_pass"),
+    [
+        ("net/ipv4/ip_forward", "0", True),
+        ("net/ipv6/conf/all/forwarding", "1", True),
+        ("net/ipv4/conf/all/proxy_arp", "1", False),
+        ("net/ipv6/conf/all/disable_ipv6", "1", False),
+    ],
+)
+def test_boot_can_pass_only_a_value_that_is_harmless_or_may_be_unchanged(path, value, can_pass):
+    assert can_pass_boot(path, value) is can_pass

@@ -53,6 +53,11 @@ def test_parser_joins_commands_and_omits_their_last_run():
         ("ExecReload", "{ path=/bin/kill", "{ path=/bin/false", False),
         ("Restart", "no", "on-failure", True),
         ("Restart", "on-failure", "no", False),
+        ("Restart", "always", "on-success", False),
+        ("RestartUSec", "100ms", "5s", True),
+        ("RestartUSec", "100ms", "1h", False),
+        ("RequiresMountsFor", "", "/mnt/archive", False),
+        ("RequiresMountsFor", "/mnt/archive", "", False),
         ("TimeoutStartUSec", "1min 30s", "5min", True),
         ("TimeoutStartUSec", "1min 30s", "1min 500ms", False),
         ("TimeoutStartUSec", "infinity", "5min", False),
@@ -77,6 +82,12 @@ def test_changed_property_is_untested_unless_it_is_listed(key, old, new, is_test
 def test_new_unit_may_follow_an_absent_unit_unless_another_unit_waits_for_it(before, untested):
     new = RUNNING | {"After": "pve-guests.service", "Before": before}
     assert list(untested_properties({"LoadState": "not-found"}, new, ABSENT, {})) == untested
+
+
+def test_unit_may_require_the_mounts_of_its_own_directories():
+    directories = {"WorkingDirectory": "/opt/a", "StateDirectory": "a b", "RuntimeDirectory": "a"}
+    new = RUNNING | directories | {"RequiresMountsFor": "/opt/a /var/lib/a /var/lib/b /run/a"}
+    assert list(untested_properties(RUNNING, new, ABSENT, {})) == []
 
 
 def test_new_unit_may_have_the_defaults_of_an_ordinary_unit():

@@ -22,6 +22,7 @@ _WHEN_DISABLED = {
     r"accept_local|route_localnet|src_valid_mark|\w+_l3mdev_accept": "it may drop more packets",
 }
 _WHEN_ENABLED = {
+    r"proxy_(?:arp\w*|ndp)": "it may answer for the addresses of other hosts",
     r"disable_ipv6": "it loses IPv6",
     r"bridge-nf-(?:call|filter)-.+": "its firewall also filters the bridged traffic of guests",
     r"(?:icmp_)?echo_ignore_all": "health checks that ping it fail",
@@ -33,18 +34,26 @@ _WHEN_LOWERED = {
     r"igmp_max_\w+": "other programs may fail to join their groups",
 }
 _UNTESTED = "its behaviour may differ during a failure or under load"
+_IGNORES_ADVERTISEMENTS = "it ignores router advertisements, and may lose its IPv6 default route"
 _LIMITS = {
     r"net\.core\.[rw]mem_(?:max|default)": (212_992,),
-    r"net\.core\.somaxconn": (1024,),
+    r"net\.core\.somaxconn|net\.ipv4\.tcp_max_syn_backlog": (4096,),
     r"net\.core\.netdev_max_backlog": (1000,),
-    r"net\.ipv4\.tcp_[rw]mem": (4096, 16_384, 4_194_304),
-    r"net\.ipv4\.tcp_max_syn_backlog": (1024,),
+    r"net\.ipv4\.tcp_rmem": (4096, 16_384, 6_291_456),
+    r"net\.ipv4\.tcp_wmem": (4096, 16_384, 4_194_304),
     r"net\.ipv[46]\.neigh\.default\.gc_thresh[123]": (1024,),
     r"net\.(?:netfilter\.)?nf_conntrack_max": (262_144,),
-    r"fs\.inotify\.max_\w+": (128,),
-    r"fs\.(?:aio-max-nr|file-max)|kernel\.pid_max|vm\.max_map_count": (65_536,),
+    r"fs\.inotify\.max_user_instances": (128,),
+    r"fs\.inotify\.max_queued_events": (16_384,),
+    r"fs\.inotify\.max_user_watches": (1_048_576,),
+    r"fs\.aio-max-nr|vm\.max_map_count": (65_536,),
+    r"fs\.file-max": (2**63 - 1,),
+    r"kernel\.pid_max": (4_194_304,),
 }
-"""The limits that may be raised, with the smallest values that count as sufficient."""
+"""The limits that may be raised, with their defaults on a large host with Linux 6.1 and systemd.
+
+Only the last number is a limit. The others are the smallest sufficient values for a new buffer.
+"""
 _HARMLESS_ASSIGNMENT = re.compile(
     r"vm\.(?:swappiness|vfs_cache_pressure|dirty_(?:background_)?ratio)=\d{1,3}"
     r"|kernel\.(?:dmesg|kptr)_restrict=[012]"
@@ -60,9 +69,11 @@ _HARMLESS_AFTER_BOOT = re.compile(
     r"force_(?:igmp|mld)_version=\d|arp_announce=\d|arp_(?:ignore|notify)=1|icmp_echo_ignore_broadcasts=[01]"
     r"|(?:icmp_ignore_bogus_error_responses|promote_secondaries|tcp_rfc1337|tcp_no_metrics_save)=1"
     r"|secure_redirects=0|use_tempaddr=0|tcp_(?:tw_reuse|fastopen)=\d|tcp_keepalive_(?:intvl|probes)=\d+"
+    r"|(?:ip_forward|forwarding|accept_local|\w+_l3mdev_accept)=1|accept_ra=2"
+    r"|(?:disable_ipv6|bridge-nf-.+|(?:icmp_)?echo_ignore_all|drop_\w+|ip_no_pmtu_disc)=0"
 )
 """Matches the assignments, without their folder, that any traffic exercises or that no need depends on."""
-_SET_BY_TOOLS = re.compile(r"addr_gen_mode|accept_dad|dad_transmits")
+_SET_BY_TOOLS = re.compile(r"addr_gen_mode|accept_(?:dad|ra)|dad_transmits|forwarding|disable_ipv6|autoconf")
 _STRICT = "1"
 """The value of rp_filter that requires a packet to arrive on the interface of the route to its source."""
 
@@ -86,7 +97,8 @@ def is_tuning(key: str, old: str, new: str) -> bool:
 def can_pass_boot(path: str, value: str) -> bool:
     """Return whether a boot can show that a new value is harmless, for any earlier value."""
     name = path.rpartition("/")[2]
-    return name == "rp_filter" or _has_known_risk(name) or _is_harmless(path, value)
+    may_be_default = value == "0" and bool(_known_risk(name, "1", value))
+    return name == "rp_filter" or _may_rise(name) or may_be_default or _is_harmless(path, "", value)
 
 
 def compare_sysctls(
@@ -106,8 +118,12 @@ def compare_sysctls(
         has_address = scope == "all" or scope in interfaces
         if name == "rp_filter":
             risk = _reverse_path_risk(old, new, interfaces) if has_address else ""
-        elif not has_address and (_has_known_risk(name) or _SET_BY_TOOLS.fullmatch(name)):
+        elif not has_address and _SET_BY_TOOLS.fullmatch(name):
             risk = ""
+        elif "ipv6" in folders and name == "forwarding" and new[path] != "0":
+            affected = interfaces if scope == "all" else [scope]
+            modes = {new.get(f"net/ipv6/conf/{interface}/accept_ra") for interface in affected}
+            risk = "" if modes <= {"0", "2"} else _IGNORES_ADVERTISEMENTS
         else:
             risk = _risk(path, old[path], new[path])
         changes.append(SysctlChange(path, new[path], risk))
@@ -115,13 +131,11 @@ def compare_sysctls(
 
 
 def _risk(path: str, old: str, new: str) -> str:
-    """Return the risk of a change. The opposite of a change with a known risk is harmless."""
     name = path.rpartition("/")[2]
     if risk := _known_risk(name, old, new):
         return risk
-    if _known_risk(name, new, old) or _is_harmless(path, new):
-        return ""
-    return _UNTESTED
+    is_raised = old.isdecimal() and new.isdecimal() and _may_rise(name)
+    return "" if is_raised or _is_harmless(path, old, new) else _UNTESTED
 
 
 def _known_risk(name: str, old: str, new: str) -> str:
@@ -135,20 +149,22 @@ def _known_risk(name: str, old: str, new: str) -> str:
     return next((risk for names, risk in risks.items() if re.fullmatch(names, name)), "")
 
 
-def _has_known_risk(name: str) -> bool:
-    return any(re.fullmatch(names, name) for names in (*_WHEN_ENABLED, *_WHEN_DISABLED, *_WHEN_LOWERED))
+def _may_rise(name: str) -> bool:
+    return any(re.fullmatch(names, name) for names in _WHEN_LOWERED)
 
 
-def _is_harmless(path: str, value: str) -> bool:
-    name = path.rpartition("/")[2]
-    return is_tuning(sysctl_key(path), "", value) or bool(_HARMLESS_AFTER_BOOT.fullmatch(f"{name}={value}"))
+def _is_harmless(path: str, old: str, new: str) -> bool:
+    name, key = path.rpartition("/")[2], sysctl_key(path)
+    # A limit must also reach the default, because a lab has less memory and therefore lower limits.
+    is_tuned = is_tuning(key, old, new) and is_tuning(key, "", new)
+    return is_tuned or bool(_HARMLESS_AFTER_BOOT.fullmatch(f"{name}={new}"))
 
 
 def _raises_limit(key: str, old: str, new: str) -> bool:
-    for pattern, minimums in _LIMITS.items():
+    for pattern, defaults in _LIMITS.items():
         if re.fullmatch(pattern, key):
-            values = _numbers(new)
-            pairs = [*zip(values, minimums, strict=False), *zip(values, _numbers(old), strict=False)]
+            values, minimums = _numbers(new), (*defaults[:-1], (_numbers(old) or defaults)[-1])
+            pairs = zip(values, minimums, strict=False)
             return len(values) == len(minimums) and all(value >= minimum for value, minimum in pairs)
     return False
 

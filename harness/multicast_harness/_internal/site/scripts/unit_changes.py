@@ -23,14 +23,17 @@ _STATE = re.compile(
 """Matches the properties that describe a run or a file, or that mirror a setting of another unit."""
 _EXERCISED = re.compile(
     r"Exec(?:Condition|Start|Stop)\w*|Type|RemainAfterExit|NotifyAccess|PIDFile|Environment(?:Files)?"
-    r"|User|Group|SetLoginEnvironment|(?:Working|Runtime|State)Directory|DefaultDependencies|RequiresMountsFor"
+    r"|User|Group|SetLoginEnvironment|(?:Working|Runtime|State)Directory|DefaultDependencies"
 )
 """Matches the settings that have had their effect once the unit has started, or act only when it stops."""
-_HARMLESS = re.compile(r"Description|Documentation|Standard(?:Output|Error)|Syslog\w+|Log\w+|RestartUSec\w*")
+_HARMLESS = re.compile(r"Description|Documentation|Standard(?:Output|Error)|Syslog\w+|Log\w+|RestartUSecNext")
 _DEPENDENCIES = frozenset({"Requires", "Wants", "After", "Before"})
 _MAY_RISE = re.compile(r"Limit(?:NOFILE|NPROC|MEMLOCK|CORE)(?:Soft)?|Timeout(?:Start|Stop|Abort)USec")
 _MAY_FALL = re.compile(r"Nice|OOMScoreAdjust")
 _USUAL_TARGETS = frozenset({"multi-user.target", "shutdown.target"})
+_DIRECTORIES = {"Working": "", "Runtime": "/run/", "State": "/var/lib/", "Logs": "/var/log/"}
+"""The settings that make a unit require the mounts of a directory, each with the parent of that directory."""
+_MAX_RESTART_DELAY_S = 60
 _SECONDS = {"": 1, "us": 1e-6, "ms": 1e-3, "s": 1, "min": 60, "h": 3600, "d": 86_400, "w": 604_800}
 
 
@@ -98,6 +101,9 @@ def untested_properties(
         if key in _DEPENDENCIES:
             if not _is_tested_dependency(key, old, new, absent):
                 yield key
+        elif key == "RequiresMountsFor":  # A lab has no fstab.
+            if _explicit_mounts(old) != _explicit_mounts(new):
+                yield key
         elif _is_absent(old) and after == ordinary.get(key):
             continue
         elif not _is_harmless_value(key, before, after):
@@ -106,6 +112,14 @@ def untested_properties(
 
 def _is_absent(unit: Properties) -> bool:
     return unit.get("LoadState", "not-found") == "not-found"
+
+
+def _explicit_mounts(unit: Properties) -> set[str]:
+    """Return the paths whose mounts a unit requires, except for the directories that it has used."""
+    paths = set(unit.get("RequiresMountsFor", "").split())
+    for kind, parent in _DIRECTORIES.items():
+        paths -= {parent + name for name in unit.get(f"{kind}Directory", "").split()}
+    return paths
 
 
 def _is_tested_dependency(key: str, old: Properties, new: Properties, absent: Collection[str]) -> bool:
@@ -118,16 +132,16 @@ def _is_tested_dependency(key: str, old: Properties, new: Properties, absent: Co
 
 def _is_harmless_value(key: str, old: str, new: str) -> bool:
     if key == "Restart":
-        return new != "no"
+        return old == "no" or new in {"always", "on-failure"}
     if key == "Conflicts":
         return _USUAL_TARGETS.issuperset(set(new.split()) - set(old.split()))
     if key.startswith("ExecReload"):
         return not old
     if _MAY_RISE.fullmatch(key):
         return _quantity(new) >= _quantity(old)
-    if _MAY_FALL.fullmatch(key):
-        return _quantity(new) <= _quantity(old)
-    return False
+    if key == "RestartUSec":
+        return _quantity(new) <= max(_MAX_RESTART_DELAY_S, _quantity(old))
+    return _MAY_FALL.fullmatch(key) is not None and _quantity(new) <= _quantity(old)
 
 
 def _quantity(text: str) -> float:
