@@ -22,6 +22,8 @@ from multicast_harness._internal.engine.images.prepared import DEFAULT_PATH
 from multicast_harness._internal.engine.runner.images import is_file
 from multicast_harness._internal.ingest.bundles.catalogue import is_secret
 from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
+from multicast_harness._internal.ingest.draft.fencing import StackSign
+from multicast_harness._internal.ingest.host_systems import deciding_sign
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
@@ -45,7 +47,7 @@ from .disks import DiskFile, HostDisks
 from .measurement import BootMeasurement
 from .pinned_cards import applied_pins
 from .scenario import START_S
-from .system_additions import compiled_firewall_paths, missing_firewall_rules
+from .system_additions import compiled_firewall_paths, missing_firewall_rules, overridden_sysctls
 
 _OTHER_IMAGE = "add the missing program to the host's files, or use --image"
 _STARTUP_FOLDERS = ("/udev/", "/systemd/", "/netplan/", "/NetworkManager/")
@@ -109,6 +111,7 @@ def input_gaps(
             reason = f"the input does not show which file loads the rules of {name}"
             files = frozenset(file.name for file in firewall.originals) | {firewall.files[0][1]}
             yield Gap(_setting(firewall.files[0][1], reason), Scope.BOOT, files=files, disables=True)
+    yield from _stand_in_gaps(sites[0], disks)
     yield from _software_gaps(disks, root)
     for snapshot in sites[0].inputs.snapshots:
         reason = (
@@ -117,6 +120,17 @@ def input_gaps(
         remedy = "give a copy of each host's files instead"
         code = AssumptionCode.REPLICA_INCOMPLETE
         yield Gap(Unverified(file=snapshot.name, reason=reason, code=code, remedy=remedy), Scope.BOOT)
+
+
+def _stand_in_gaps(site: Site, disks: Mapping[str, HostDisks]) -> Iterator[Gap]:
+    """Yield the changed lines that the settings of Proxmox VE override."""
+    sign, guess = deciding_sign(site), ""
+    if sign in {StackSign.BRIDGE_NAME, StackSign.CONFIG_VERSION}:
+        guess = f"; Proxmox VE is only assumed, because {sign.value}"
+    for host in disks.values():
+        for file, line, reason in overridden_sysctls(host):
+            doubt = _setting(file.name, reason + guess, line)
+            yield Gap(doubt, Scope.FILES, Reach.NONE, frozenset({file.name}))
 
 
 def _software_gaps(disks: Mapping[str, HostDisks], root: Path) -> Iterator[Gap]:

@@ -18,7 +18,13 @@ from multicast_harness._internal.ingest.node_firewalls.files import PROXMOX
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.host_settings.tools import Tool
-from multicast_harness._internal.site.scripts.startup_lines import SYSCTL_CONF, SYSCTL_LINK
+from multicast_harness._internal.site.scripts.startup_lines import (
+    SYSCTL_CONF,
+    SYSCTL_LINK,
+    boot_order,
+    is_sysctl_file,
+    parse_startup_file,
+)
 from ..procedures.ordering.kernel_state import NetworkChange
 from .disks import DiskFile, HostDisks
 from .pinned_cards import addressing_unit, pinned_cards
@@ -158,6 +164,34 @@ def missing_firewall_rules(state: SiteState, host: str) -> Iterator[tuple[str, i
             yield entry.file, entry.line, entry.reason
 
 
+def overridden_sysctls(host: HostDisks) -> Iterator[tuple[DiskFile, int, str]]:
+    """Yield the file, the line and the reason for each changed sysctl that a stand-in overrides."""
+    stand_ins = {path.replace("/usr/lib/", "/etc/"): host.new.get(path) for path in _PROXMOX_FILES}
+    files = stand_ins | host.new  # A file in /etc replaces that of a package.
+    final: dict[str, tuple[str, str]] = {}
+    for path in sorted(filter(is_sysctl_file, files), key=boot_order):
+        final |= {key: (path, value) for key, (value, _) in _sysctls(path, files[path]).items()}
+    for path in filter(is_sysctl_file, host.changed):
+        old, new = (_sysctls(path, disk.get(path)) for disk in (host.old, host.new))
+        for key, (_, line) in (old | new).items():
+            before, after = (values[key][0] if key in values else "" for values in (old, new))
+            # The kernel uses the higher of an interface's rp_filter and that of "all".
+            source, value = final.get(re.sub(r"[^/]+(?=/rp_filter$)", "all", key), (path, after))
+            is_overridden = source not in host.new and boot_order(source) > boot_order(path)
+            if is_overridden and after not in {before, value}:
+                name = source.rpartition("/")[2]
+                reason = f"this change is not tested, because the lab's stand-in for {name} overrides it"
+                yield (host.new if key in new else host.old)[path], line, reason
+
+
+def _sysctls(path: str, file: DiskFile | None) -> dict[str, tuple[str, int]]:
+    """Return the value and the line of each network sysctl in a file."""
+    values = {}
+    for line in parse_startup_file(path, file.text if file else ""):
+        values |= {key: (value, line.number) for key, value in line.commands[0].settings.items()}
+    return values
+
+
 def disables_firewall(host: HostDisks) -> bool:
     """Return whether a change turns off the Proxmox VE firewall of a host."""
     return any(path.startswith(_RULES) for path in host.old.keys() - host.new.keys())
@@ -166,6 +200,9 @@ def disables_firewall(host: HostDisks) -> bool:
 def system_assumptions(host: HostDisks, change: NetworkChange) -> Iterator[Assumption]:
     """Yield the assumptions about the stand-ins that a host has booted with."""
     code = AssumptionCode.REPLICA_STAND_IN
+    if f"{_UNITS}/{_COMMIT}" in host.new:
+        reason = "the hosts have booted with the defaults of Proxmox VE, such as rp_filter=2"
+        yield code.assumption(file=SOURCE, reason=reason)
     if f"{_RULES}/load" in host.new:
         reason = (
             "rules compiled from cluster.fw and host.fw replace the Proxmox VE firewall in the lab, "
