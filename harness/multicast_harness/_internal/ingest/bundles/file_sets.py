@@ -84,6 +84,12 @@ def join_network_files(root: str, files: Sequence[Member]) -> NetworkFiles:
     )
 
 
+def includes_file(text: str, path: str, included: str) -> bool:
+    """Return whether the interfaces file at ``path`` has a ``source`` line for the ``included`` path."""
+    includes = filter(None, map(INCLUDE.match, text.split("\n")))
+    return any(fnmatchcase(included, _included_pattern(include, path)) for include in includes)
+
+
 def _included_pattern(include: re.Match[str], path: str) -> str:
     """Return the pattern for the paths of the included files, wherever the input keeps /etc/network."""
     pattern = posixpath.join(posixpath.dirname(path), include["pattern"])

@@ -6,17 +6,21 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
+from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, includes_file
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
     SdnFile,
     Section,
     parse_sdn_file,
     rejected_vnets,
 )
-from multicast_harness._internal.ingest.guest_files import GuestDevice
+from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
+from multicast_harness._internal.ingest.host_systems import INTERFACES
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.hosts import HostInterface
 from multicast_harness._internal.site.vlan_ranges import vlans
 from ..blame import Culprit
+from ..line_diff import Unverified
 from ..losses import ConnectivityLoss
 from .proxmox_inputs import (
     Finding,
@@ -32,6 +36,7 @@ _ZONES, _VNETS = "zones.cfg", "vnets.cfg"
 _LABELS = frozenset({"alias", "ipam", "dns", "dnszone", "reversedns"})
 _ATTACHMENT = frozenset({"zone", "bridge", "tag"})
 _LISTS = frozenset({"nodes", "peers"})
+_GENERATED = f"{INTERFACES}.d/sdn"
 _UNKNOWN = "this SDN setting is not evaluated"
 
 
@@ -45,6 +50,7 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
     for host in old.hosts:
         host_interfaces += host.device.network.interfaces.values()
 
+    yield from _unloaded_vnets(old, new)
     for key in before | after:
         old_file, new_file = before.get(key, SdnFile()), after.get(key, SdnFile())
         yield from changed_problems(old_file.problems, new_file.problems)
@@ -57,6 +63,39 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
             else:
                 has_guests = old_section.kind == "vnet" or name in used_zones
                 yield from _removed_section(old_section, has_guests=has_guests, has_vnets=has_vnets)
+
+
+def _unloaded_vnets(old: Site, new: Site) -> Iterator[Unverified]:
+    """Yield the interfaces files that do not load the generated VNets, if the change adds to the harm."""
+    known = _missing_bridges(old)
+    for node, (file, users) in _missing_bridges(new).items():
+        if added := users - known.get(node, ("", set()))[1]:
+            reason = f"no source line includes {_GENERATED}, so the VNet {min(added)[0]} does not exist"
+            remedy = f'add "source {INTERFACES}.d/*" to the interfaces file of each node'
+            yield Unverified(file=file, reason=reason, remedy=remedy, needs_input=True)
+
+
+def _missing_bridges(site: Site) -> dict[str, tuple[str, set[tuple[str, str]]]]:
+    """Return the interfaces file of each node that ignores SDN, with its VNets and their guests."""
+    sections = _sections(_parse(proxmox_files(site)))
+    zones = {section.name: section for section in sections if section.kind != "vnet"}
+    vnets = {section.name: zones.get(section.value("zone")) for section in sections if section.kind == "vnet"}
+    if not vnets:
+        return {}
+    users = [(name, "") for name in vnets]
+    users += [(device.bridge, device.guest) for device in read_guest_devices(site.inputs)]
+    missing = {}
+    for file in site.files:
+        for part in file.member.parts if isinstance(file.member, NetworkFiles) else [file.member]:
+            if etc_path(part) == INTERFACES and not includes_file(part.text(), INTERFACES, _GENERATED):
+                own = {name for name, zone in vnets.items() if zone and _is_on_node(zone, part.host)}
+                missing[part.host] = part.name, {user for user in users if user[0] in own}
+    return missing
+
+
+def _is_on_node(zone: Section, node: str) -> bool:
+    """Return whether a zone exists on a node. An empty name stands for any node."""
+    return not (node and zone.value("nodes")) or node in re.split(r"[,;\s]+", zone.value("nodes"))
 
 
 def _removed_section(section: Section, *, has_guests: bool, has_vnets: bool) -> Iterator[Finding]:
@@ -78,7 +117,7 @@ def vnet_devices(site: Site, nodes: Collection[str]) -> Iterator[GuestDevice]:
             continue
         title = culprit_at(vnet.title, "")
         for node in nodes:
-            if not zone.value("nodes") or node in re.split(r"[,;\s]+", zone.value("nodes")):
+            if _is_on_node(zone, node):
                 yield GuestDevice(
                     guest="",
                     node=node,
