@@ -7,7 +7,7 @@ A target is a module or folder below _internal, such as net/protocols/querier, o
   verdicts   the evaluation of expectations, with the tests that are not marked slow or lab
   simulator  the review of a run, the planning of controls and snooping, with the quick tests
   scripts    the trace of the commands that booted hosts run, with its direct tests
-  sites      the needs of a cluster and the control of a boot, with the tests that need no lab
+  sites      the needs of a cluster and the whole check of a boot, with the tests that need no lab
 
 A mutant forces a condition, removes an operand or a bound, ends a loop after one item, deletes a statement,
 exchanges any and all, min and max, or + and -, or replaces a status with a pass. Code that only produces

@@ -92,8 +92,8 @@ _SNOOPING = Topic(
     ),
     tests=("tests/unit/net/protocols/test_*.py",),
 )
-_BOOT_CONTROL = Topic(
-    sources=("rollouts/boot_check/control",),
+_BOOT_CHECK = Topic(
+    sources=("rollouts/boot_check",),
     tests=("tests/unit/rollouts/boot_check", "tests/model/changes/test_boot_*.py"),
 )
 _COMMAND_TRACE = Topic(
@@ -108,7 +108,7 @@ AREAS = {
     "verdicts": Area(topics=(_VERDICTS,), selection=("-m", "not (slow or lab)")),
     "simulator": Area(topics=(_REVIEW, _SNOOPING), selection=("--part=quick",)),
     "scripts": Area(topics=(_COMMAND_TRACE,), selection=("-m", "not lab")),
-    "sites": Area(topics=(_BOOT_CONTROL, _NEEDS), selection=("-m", "not lab")),
+    "sites": Area(topics=(_BOOT_CHECK, _NEEDS), selection=("-m", "not lab")),
 }
 
 

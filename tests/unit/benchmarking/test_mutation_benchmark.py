@@ -95,6 +95,7 @@ def test_sources_and_default_tests_exist(area):
         ("plan/controls", "simulator", "plan/controls.py"),
         ("engine/runner/review/controls.py", "simulator", "engine/runner/review/controls.py"),
         ("changes/needs/membership", "sites", "changes/needs/membership.py"),
+        ("rollouts/boot_check/evaluation", "sites", "rollouts/boot_check/evaluation.py"),
     ],
 )
 def test_path_selects_one_module_and_its_area(target, area, path):
