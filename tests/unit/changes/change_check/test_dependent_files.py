@@ -119,6 +119,7 @@ def container(options):
 
 def vnet(tag):
     return [
+        append(INTERFACES, "source /etc/network/interfaces.d/*\n"),
         write("pve1/etc/pve/sdn/zones.cfg", "vlan: lan\n\tbridge vmbr0\n"),
         write("pve1/etc/pve/sdn/vnets.cfg", f"vnet: web\n\tzone lan\n\ttag {tag}\n"),
     ]

@@ -28,7 +28,7 @@ def including(line):
         pytest.param({}, SDN | including(SOURCE), False, id="usual-line"),
         pytest.param({}, SDN | including("source-directory interfaces.d"), False, id="directory"),
         pytest.param(SDN | GUEST, SDN | GUEST, False, id="unchanged"),
-        pytest.param({}, SDN | {"etc/pve/sdn/zones.cfg": f"{ZONE}\tnodes pve2\n"}, False, id="other-node"),
+        pytest.param(including(SOURCE), {}, False, id="no-vnets"),
     ],
 )
 def test_change_is_unverified_if_it_relies_on_a_vnet_that_is_not_loaded(tmp_path, old, new, is_doubted):

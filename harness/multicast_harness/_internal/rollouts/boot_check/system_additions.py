@@ -186,7 +186,7 @@ def overridden_sysctls(host: HostDisks) -> Iterator[tuple[DiskFile, int, str]]:
 
 def _sysctls(path: str, file: DiskFile | None) -> dict[str, tuple[str, int]]:
     """Return the value and the line of each network sysctl in a file."""
-    values = {}
+    values: dict[str, tuple[str, int]] = {}
     for line in parse_startup_file(path, file.text if file else ""):
         values |= {key: (value, line.number) for key, value in line.commands[0].settings.items()}
     return values

@@ -18,6 +18,7 @@ from multicast_harness._internal.ingest.guest_files import GuestDevice, read_gue
 from multicast_harness._internal.ingest.host_systems import INTERFACES
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.hosts import HostInterface
+from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.vlan_ranges import vlans
 from ..blame import Culprit
 from ..line_diff import Unverified
@@ -66,36 +67,37 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
 
 
 def _unloaded_vnets(old: Site, new: Site) -> Iterator[Unverified]:
-    """Yield the interfaces files that do not load the generated VNets, if the change adds to the harm."""
-    known = _missing_bridges(old)
-    for node, (file, users) in _missing_bridges(new).items():
-        if added := users - known.get(node, ("", set()))[1]:
-            reason = f"no source line includes {_GENERATED}, so the VNet {min(added)[0]} does not exist"
+    """Yield the interfaces files that do not load the generated VNets, unless OLD has the same fault."""
+    uses = _vnet_uses(new)
+    if not uses:
+        return
+    known = _files_without_sdn(old) if uses <= _vnet_uses(old) else {}
+    for node, file in _files_without_sdn(new).items():
+        if node not in known:
+            reason = f"no source line includes {_GENERATED}, so this node has no VNets"
             remedy = f'add "source {INTERFACES}.d/*" to the interfaces file of each node'
             yield Unverified(file=file, reason=reason, remedy=remedy, needs_input=True)
 
 
-def _missing_bridges(site: Site) -> dict[str, tuple[str, set[tuple[str, str]]]]:
-    """Return the interfaces file of each node that ignores SDN, with its VNets and their guests."""
-    sections = _sections(_parse(proxmox_files(site)))
-    zones = {section.name: section for section in sections if section.kind != "vnet"}
-    vnets = {section.name: zones.get(section.value("zone")) for section in sections if section.kind == "vnet"}
-    if not vnets:
-        return {}
-    users = [(name, "") for name in vnets]
-    users += [(device.bridge, device.guest) for device in read_guest_devices(site.inputs)]
-    missing = {}
-    for file in site.files:
+def _vnet_uses(site: Site) -> set[tuple[str, str]]:
+    """Return the name of each VNet, alone and with each of its guests."""
+    names = {section.name for section in _sections(_parse(proxmox_files(site))) if section.kind == "vnet"}
+    devices = read_guest_devices(site.inputs)
+    return {(name, "") for name in names} | {
+        (each.bridge, each.guest) for each in devices if each.bridge in names
+    }
+
+
+def _files_without_sdn(site: Site) -> dict[str, str]:
+    """Return the interfaces file of each node that does not include the generated file."""
+    names = [node.name for node in site.cluster.nodes] if site.cluster else []
+    nodes = [file for file in site.files if match_device_name(file.member.host, names)]
+    files = {}
+    for file in nodes or site.files:  # Other hosts, such as a storage server, have no VNets.
         for part in file.member.parts if isinstance(file.member, NetworkFiles) else [file.member]:
             if etc_path(part) == INTERFACES and not includes_file(part.text(), INTERFACES, _GENERATED):
-                own = {name for name, zone in vnets.items() if zone and _is_on_node(zone, part.host)}
-                missing[part.host] = part.name, {user for user in users if user[0] in own}
-    return missing
-
-
-def _is_on_node(zone: Section, node: str) -> bool:
-    """Return whether a zone exists on a node. An empty name stands for any node."""
-    return not (node and zone.value("nodes")) or node in re.split(r"[,;\s]+", zone.value("nodes"))
+                files[part.host] = part.name
+    return files
 
 
 def _removed_section(section: Section, *, has_guests: bool, has_vnets: bool) -> Iterator[Finding]:
@@ -117,7 +119,7 @@ def vnet_devices(site: Site, nodes: Collection[str]) -> Iterator[GuestDevice]:
             continue
         title = culprit_at(vnet.title, "")
         for node in nodes:
-            if _is_on_node(zone, node):
+            if not zone.value("nodes") or node in re.split(r"[,;\s]+", zone.value("nodes")):
                 yield GuestDevice(
                     guest="",
                     node=node,
