@@ -6,17 +6,22 @@ import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
+from multicast_harness._internal.ingest.bundles.file_sets import NetworkFiles, includes_file
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.configs.linux.proxmox.sdn import (
     SdnFile,
     Section,
     parse_sdn_file,
     rejected_vnets,
 )
-from multicast_harness._internal.ingest.guest_files import GuestDevice
+from multicast_harness._internal.ingest.guest_files import GuestDevice, read_guest_devices
+from multicast_harness._internal.ingest.host_systems import INTERFACES
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.site.hosts import HostInterface
+from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.vlan_ranges import vlans
 from ..blame import Culprit
+from ..line_diff import Unverified
 from ..losses import ConnectivityLoss
 from .proxmox_inputs import (
     Finding,
@@ -32,6 +37,7 @@ _ZONES, _VNETS = "zones.cfg", "vnets.cfg"
 _LABELS = frozenset({"alias", "ipam", "dns", "dnszone", "reversedns"})
 _ATTACHMENT = frozenset({"zone", "bridge", "tag"})
 _LISTS = frozenset({"nodes", "peers"})
+_GENERATED = f"{INTERFACES}.d/sdn"
 _UNKNOWN = "this SDN setting is not evaluated"
 
 
@@ -45,6 +51,7 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
     for host in old.hosts:
         host_interfaces += host.device.network.interfaces.values()
 
+    yield from _unloaded_vnets(old, new)
     for key in before | after:
         old_file, new_file = before.get(key, SdnFile()), after.get(key, SdnFile())
         yield from changed_problems(old_file.problems, new_file.problems)
@@ -57,6 +64,40 @@ def sdn_findings(old: Site, new: Site) -> Iterator[Finding]:
             else:
                 has_guests = old_section.kind == "vnet" or name in used_zones
                 yield from _removed_section(old_section, has_guests=has_guests, has_vnets=has_vnets)
+
+
+def _unloaded_vnets(old: Site, new: Site) -> Iterator[Unverified]:
+    """Yield the interfaces files that do not load the generated VNets, unless OLD has the same fault."""
+    uses = _vnet_uses(new)
+    if not uses:
+        return
+    known = _files_without_sdn(old) if uses <= _vnet_uses(old) else {}
+    for node, file in _files_without_sdn(new).items():
+        if node not in known:
+            reason = f"no source line includes {_GENERATED}, so this node has no VNets"
+            remedy = f'add "source {INTERFACES}.d/*" to the interfaces file of each node'
+            yield Unverified(file=file, reason=reason, remedy=remedy, needs_input=True)
+
+
+def _vnet_uses(site: Site) -> set[tuple[str, str]]:
+    """Return the name of each VNet, alone and with each of its guests."""
+    names = {section.name for section in _sections(_parse(proxmox_files(site))) if section.kind == "vnet"}
+    devices = read_guest_devices(site.inputs)
+    return {(name, "") for name in names} | {
+        (each.bridge, each.guest) for each in devices if each.bridge in names
+    }
+
+
+def _files_without_sdn(site: Site) -> dict[str, str]:
+    """Return the interfaces file of each node that does not include the generated file."""
+    names = [node.name for node in site.cluster.nodes] if site.cluster else []
+    nodes = [file for file in site.files if match_device_name(file.member.host, names)]
+    files = {}
+    for file in nodes or site.files:  # Other hosts, such as a storage server, have no VNets.
+        for part in file.member.parts if isinstance(file.member, NetworkFiles) else [file.member]:
+            if etc_path(part) == INTERFACES and not includes_file(part.text(), INTERFACES, _GENERATED):
+                files[part.host] = part.name
+    return files
 
 
 def _removed_section(section: Section, *, has_guests: bool, has_vnets: bool) -> Iterator[Finding]:
