@@ -10,6 +10,7 @@ from ..changes.change_check.acceptance import AcceptArgument, is_accepted, parse
 from ..changes.change_check.check_result import CheckResult
 from ..changes.change_check.gate import ChangeCheck
 from ..changes.change_check.inputs.snapshot_files import read_snapshots
+from ..changes.change_check.inputs.unrelated_changes import changed_files
 from ..changes.change_check.inputs.written_fix import with_stored_options
 from ..changes.change_check.line_diff import Unverified
 from ..changes.change_check.load_check import check_loading, decline_to_load, load_in_namespace
@@ -19,7 +20,7 @@ from ..changes.change_check.report import ChangeReport
 from ..changes.needs.flows import parse_named_flow
 from ..changes.tickets.check import CommandFile, TicketCheck, contains_commands, describe_fragments
 from ..engine.batch.coordinator import Batch
-from ..errors import ArgumentError
+from ..errors import ArgumentError, ExitCode
 from ..ingest.load import Site
 from ..rollouts.procedures.ordering.order_check import check_order
 from ..site_options import SiteOptions
@@ -154,7 +155,10 @@ def check_change(  # noqa: PLR0913  one parameter for each option
             result = change_trial.suggest_lab(result, before, after)
     result = check_loading(result, before, after, decline_to_load if lab is False else load_in_namespace)
     result = booting.revise(result, before, after, evaluate)
-    return evaluate(replace(result, notes=(*describe_fragments(before, after), *result.notes)))
+    report = evaluate(replace(result, notes=(*describe_fragments(before, after), *result.notes)))
+    if report.exit_code is ExitCode.PASSED:
+        return replace(report, changed_files=changed_files(before, after))
+    return report
 
 
 def complete_options(given: SiteOptions, old: Path, new: Path | None) -> tuple[SiteOptions, list[str]]:

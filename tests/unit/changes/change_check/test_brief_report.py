@@ -26,11 +26,11 @@ def test_unknown_file_in_etc_is_listed_once_for_the_cluster(new):
     lines = list(report.lines(show_all=False))
 
     assert len(report.as_data()["unverified"]) == 3
-    assert lines[lines.index("Not evaluated:") + 1 : lines.index("To get a verdict:")] == [
-        f"  {new}/pve1/etc/pve/datacenter.cfg (and on 2 other nodes)",
+    assert lines[lines.index("Not evaluated:") + 1 : -1] == [
+        f"  {new}/{{pve1,pve2,pve3}}/etc/pve/datacenter.cfg",
         "      the change to this file is not evaluated",
     ]
-    assert "--accept FILE for" in report.verdict
+    assert report.verdict.endswith(f"--accept '{new}/{{pve1,pve2,pve3}}/etc/pve/datacenter.cfg'")
     assert "  quorum: healthy" not in lines
     assert "  quorum: healthy" in report.lines(show_all=True)
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import ArgumentError
+from .causes import group_by_cause, join_places, split_places
 from .line_diff import BOOT_REMEDY, Downtime, EndangeredNeed, Unverified
 from .losses import PossibleLoss
 
@@ -51,6 +52,8 @@ class AcceptArgument:
     option: str
     files: tuple[Path, ...]
     lines: range | None
+    parts: tuple[AcceptArgument, ...] = ()
+    """The places in a value such as ``new/{pve1,pve2}/etc/fstab``."""
 
     def covers(self, doubt: Doubt) -> bool:
         """Return whether the value accepts a doubt.
@@ -59,6 +62,8 @@ class AcceptArgument:
         """
         if self.option == selector(doubt):
             return True  # The location may be inside an archive, where no path exists.
+        if is_accepted(doubt, self.parts):
+            return True
         if self.option == _DOWNTIME and isinstance(doubt, Downtime):
             return True
         if doubt.code is not None or not doubt.file:
@@ -82,7 +87,8 @@ def parse_acceptance(option: str, old: Path, new: Path, tickets: Sequence[Path])
     folders = (Path(),) if file.exists() else (new,) if match["first"] else (old, new)
     lines = range(int(match["first"]), int(match["last"] or match["first"]) + 1) if match["first"] else None
     files = (*(folder / file for folder in folders), *(path for path in tickets if path.name == str(file)))
-    return AcceptArgument(option, tuple(path.absolute() for path in files), lines)
+    parts = tuple(parse_acceptance(place, old, new, tickets) for place in split_places(option))
+    return AcceptArgument(option, tuple(path.absolute() for path in files), lines, parts)
 
 
 def is_accepted(doubt: Doubt, acceptances: Iterable[AcceptArgument]) -> bool:
@@ -97,6 +103,13 @@ def selector(doubt: Doubt) -> str:
     if doubt.file:
         return f"{doubt.file}:{doubt.line}" if doubt.line else doubt.file
     return "" if _own_remedy(doubt) else AssumptionCode.NOT_SIMULATED.value
+
+
+def advised_value(cause: Sequence[Doubt]) -> str:
+    """Return the value of ``--accept`` for the doubts that have one cause."""
+    if isinstance(cause[0], Downtime) and cause[0].code is None:
+        return _DOWNTIME
+    return join_places(map(selector, cause))
 
 
 def acceptance_key(finding: Unverified) -> Hashable:
@@ -125,15 +138,20 @@ class NextStep:
 
     remedy: str
     accept: tuple[str, ...]
+    unlisted: frozenset[str] = frozenset()
+    """The values that would accept a doubt that only ``--all`` lists."""
 
     def describe(self, *, show_all: bool = False) -> str:
         """Return the step as a clause."""
         if not self.accept:
             return self.remedy
-        shown = self.accept if show_all else self.accept[:_MAX_OPTIONS]
+        listed = [value for value in self.accept if value not in self.unlisted]
+        shown = self.accept if show_all else listed[:_MAX_OPTIONS]
         options = " ".join(f"--accept {shlex.quote(value)}" for value in shown)
         review = f"review and then accept with {options}"
-        if len(shown) < len(self.accept):
+        if not shown:
+            review = "review the findings that --all lists"
+        elif len(shown) < len(self.accept):
             review += f", and {len(self.accept) - len(shown)} more that --all lists"
         return f"{self.remedy}, or {review}" if self.remedy else review
 
@@ -142,19 +160,36 @@ class NextStep:
         return {"remedy": self.remedy, "accept": list(self.accept)}
 
 
-def list_next_steps(doubts: Sequence[Doubt]) -> list[NextStep]:
-    """Return the steps that together resolve all doubts, with one step for each remedy."""
+def list_next_steps(doubts: Sequence[Doubt], omitted: Sequence[Doubt] = ()) -> list[NextStep]:
+    """Return the steps that together resolve all doubts, with one step for each remedy.
+
+    ``omitted`` holds the doubts that a brief report does not list.
+    """
     hiding = {selector(doubt) for doubt in doubts if isinstance(doubt, EndangeredNeed)}
-    selectors_by_remedy: dict[str, list[str]] = {}
+    findings = [doubt for doubt in doubts if isinstance(doubt, Unverified)]
+    causes = {cause[0]: cause for cause in group_by_cause(findings)}
+    values_by_remedy: dict[str, list[str]] = {}
+    unlisted = set()
     for doubt in doubts:
-        advised = "" if selector(doubt) in hiding else selector(doubt)
-        selectors_by_remedy.setdefault(_remedy(doubt), []).append(advised)
+        cause: Sequence[Doubt] = causes.get(doubt, []) if isinstance(doubt, Unverified) else [doubt]
+        if not cause:
+            continue
+        value = advised_value(cause) if hiding.isdisjoint(map(selector, cause)) else ""
+        values_by_remedy.setdefault(_remedy(doubt), []).append(value)
+        if value and omitted and any(map(parse_acceptance(value, Path(), Path(), ()).covers, omitted)):
+            unlisted.add(value)
     steps = []
-    for remedy, selectors in selectors_by_remedy.items():
+    for remedy, values in values_by_remedy.items():
         # If one of the doubts needs the remedy, accepting the others would not lead to a verdict.
-        accept = tuple(dict.fromkeys(selectors)) if all(selectors) else ()
-        steps.append(NextStep(remedy=remedy, accept=accept))
+        accept = tuple(dict.fromkeys(values)) if all(values) else ()
+        steps.append(NextStep(remedy=remedy, accept=accept, unlisted=frozenset(unlisted)))
     return sorted(steps, key=lambda step: step.remedy != BOOT_REMEDY)  # A boot may settle the others too.
+
+
+def step_for(cause: Sequence[Doubt], steps: Sequence[NextStep]) -> NextStep:
+    """Return the part of the next steps that resolves one cause."""
+    step = next(step for step in steps if step.remedy == _remedy(cause[0]))
+    return replace(step, accept=(advised_value(cause),) if step.accept else ())
 
 
 def next_step_lines(steps: Sequence[NextStep], *, show_all: bool) -> Iterator[str]:

@@ -25,6 +25,7 @@ CLUSTER_ONLY = "the change was simulated only with the cluster's traffic"
 GUESTS_TITLE = "Guests"
 """The title of the faults that cut off a guest."""
 BOOT_REMEDY = "add --boot --allow-programs"
+REHEARSAL_REMEDY = "run mcast rehearse for a procedure"
 _INTERFACE_BLOCK = re.compile(r"interface |/interface (?:bridge port|ethernet|bonding) ")
 
 
@@ -321,6 +322,10 @@ class FaultyLine(Unverified):
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Downtime(Unverified):
     """An interruption during the rollout only. ``--accept downtime`` accepts it, as does its location."""
+
+
+class MeasuredChange(Unverified):
+    """A difference between the booted hosts of OLD and NEW that may be harmful, but breaks no need."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -12,14 +12,16 @@ from multicast_harness._internal.assumptions import (
     ranked_groups,
     summarize_groups,
 )
-from multicast_harness._internal.text import count
+from multicast_harness._internal.text import abbreviate, count
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 from ..needs.delivery import Health
 from .blame import Culprit
+from .causes import group_by_cause, join_places
 from .line_diff import Unverified
 from .needs_check import NeedChange
 
 _MAX_RESPONSIBLE = 10
+_MAX_CHANGED = 8
 _SHARED_FOLDER = "/etc/pve/"
 
 
@@ -39,7 +41,9 @@ def assumption_lines(
         for group in groups:
             yield from (f"  {assumption}" for assumption in group)
     else:
-        yield from (f"  {line}" for line in summarize_groups(groups, MAX_SHOWN, "; use --all to list them"))
+        # The report advises --accept for each assumption that withholds the pass, so it lists them all.
+        limit = max(MAX_SHOWN, sum(can_hide_failure(group[0], Context(Claim.CHANGE)) for group in groups))
+        yield from (f"  {line}" for line in summarize_groups(groups, limit, "; use --all to list them"))
 
 
 def _rank(assumption: Assumption) -> tuple[bool, bool]:
@@ -59,7 +63,7 @@ def describe_change(item: Unverified | Culprit) -> str:
     return ": ".join(filter(None, (location(item), item.change, item.text)))
 
 
-def _distinct_changes(items: Sequence[Unverified] | Sequence[Culprit]) -> list[str]:
+def _distinct_changes(items: Sequence[Culprit]) -> list[str]:
     """Describe some changes. The nodes' copies of a file in /etc/pve share a line."""
     by_change: dict[str, list[str]] = {}
     for item in items:
@@ -81,21 +85,35 @@ def responsible_lines(responsible: Sequence[Culprit]) -> Iterator[str]:
         yield f"responsible: {len(changes) - _MAX_RESPONSIBLE} more lines; use --json to list them"
 
 
-def doubt_lines(title: str, items: Sequence[Unverified], limit: int | None) -> Iterator[str]:
-    """Yield a section with up to ``limit`` changes that were not evaluated, grouped by their reason."""
-    if not items:
-        return
-    yield title
-    shown = items[:limit]
-    by_reason: dict[str, list[Unverified]] = {}
-    for item in shown:
-        by_reason.setdefault(item.reason, []).append(item)
-    for reason, group in by_reason.items():
-        places = [place for place in _distinct_changes(group) if place]
-        yield from (f"  {place}" for place in places)
-        yield f"      {reason}" if places else f"  {reason}"
-    if len(shown) < len(items):
-        yield f"  and {len(items) - len(shown)} more; use --all to list them"
+def describe_cause(cause: Sequence[Unverified]) -> str:
+    """Return the reason for the doubts that have one cause. It names the first of their hosts."""
+    first, *others = dict.fromkeys(doubt.reason for doubt in cause)
+    return f"{first} (likewise on {count(len(others), 'other node')})" if others else first
+
+
+def doubt_lines(title: str, causes: Sequence[Sequence[Unverified]]) -> Iterator[str]:
+    """Yield a section with a line for each cause. Causes with the same reason share that reason."""
+    if causes:
+        yield title
+    by_reason: dict[str, list[str]] = {}
+    for cause in causes:
+        parts = join_places(map(location, cause)), cause[0].change, cause[0].text
+        by_reason.setdefault(describe_cause(cause), []).append(": ".join(filter(None, parts)))
+    for reason, places in by_reason.items():
+        yield from (f"  {place}" for place in dict.fromkeys(places) if place)
+        yield f"      {reason}" if any(places) else f"  {reason}"
+
+
+def describe_changed_files(names: Sequence[str]) -> str:
+    """Return the sentence in which a pass states its scope. The hosts' copies of a file share an entry."""
+    groups = group_by_cause(Unverified(file=name, reason="") for name in names)
+    places = [join_places(map(location, group)) for group in groups]
+    return f"Changed: {abbreviate(places, _MAX_CHANGED)}." if places else "No configuration file has changed."
+
+
+def omission_lines(omitted: Sequence[object]) -> list[str]:
+    """Return the line that counts the causes that a brief report omits, if there are any."""
+    return [f"  and {len(omitted)} more; use --all to list them"] if omitted else []
 
 
 def unhealthy_need_lines(needs: Sequence[NeedChange]) -> list[str]:

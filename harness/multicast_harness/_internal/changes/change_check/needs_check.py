@@ -31,7 +31,7 @@ from ..needs.state import SiteState, cluster_nodes
 from .blame import Culprit
 from .cluster_needs.guessed_faults import GuessedFaults
 from .cluster_needs.old_token import for_old_release, may_have_old_token, with_old_token
-from .line_diff import Downtime, EndangeredNeed, Unverified
+from .line_diff import REHEARSAL_REMEDY, Downtime, EndangeredNeed, Unverified
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -428,6 +428,7 @@ class NeedsCheck:
         """Yield the precautions for the rollout that the user must acknowledge."""
         if not self.comparison.keeps_quorum:
             return
+        yield from self._order_findings.unverified
         old, new = self._old_config, self._new_config
         leaving = [node for node in cluster_nodes(old) if node not in cluster_nodes(new)]
         if leaving:
@@ -435,8 +436,7 @@ class NeedsCheck:
             yield Downtime(file=self.source, reason=reason)
         if rejection := reload_rejection(old, new):
             reason = f"corosync rejects a reload, because {rejection}; every node needs a restart"
-            yield Downtime(file=self.source, reason=reason)
-        yield from self._order_findings.unverified
+            yield Downtime(file=self.source, reason=reason, remedy=REHEARSAL_REMEDY)
 
     def order_notes(self) -> Iterator[str]:
         """Yield a note if the change needs a second reload, or must stop corosync on some nodes."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, replace
 from functools import cached_property
 
@@ -14,14 +14,31 @@ from multicast_harness._internal.verdict import Claim, Context, Decision, can_hi
 from ..needs.catalogue import QUORUM
 from ..needs.delivery import Health
 from ..needs.delivery_check import Pair
-from .acceptance import AcceptArgument, Doubt, NextStep, is_accepted, list_next_steps, next_step_lines
+from .acceptance import (
+    AcceptArgument,
+    Doubt,
+    NextStep,
+    is_accepted,
+    list_next_steps,
+    next_step_lines,
+    step_for,
+)
 from .blame import Culprit
+from .causes import group_by_cause, is_evaluated, join_places, rank
 from .check_result import CheckResult
-from .cluster_check import ClusterComparison
 from .comparison import NetworkComparison
 from .hosts.boot_result import BOOT_TITLE, MAX_DOUBTS, MAX_DOUBTS_AFTER_FAILURE, summarise_needs
-from .line_diff import BOOT_REMEDY, GUESTS_TITLE, BootDoubt, Unverified
-from .listings import assumption_lines, doubt_lines, responsible_lines, unhealthy_need_lines
+from .line_diff import BootDoubt, Downtime, Unverified
+from .listings import (
+    assumption_lines,
+    describe_cause,
+    describe_changed_files,
+    doubt_lines,
+    location,
+    omission_lines,
+    responsible_lines,
+    unhealthy_need_lines,
+)
 from .losses import (
     ConnectivityLoss,
     IntendedLoss,
@@ -32,26 +49,20 @@ from .losses import (
     unaccepted_part,
 )
 from .needs_check import NeedChange, NeedsComparison
-from .network_report import cluster_data, comparison_data, comparison_lines, format_pairs, format_subtitle
+from .network_report import cluster_data, comparison_data, format_pairs
 from .rejections import Rejection
+from .report_sections import (
+    MAX_LISTED,
+    ReportSection,
+    cluster_section,
+    loss_section,
+    rejection_sections,
+    vlan_section,
+)
 
 NEEDS_TITLE = "Needs of the cluster"
-_MAX_CUT_OFF = 5
-_MAX_LISTED = 20
-"""The maximum number of unverified configuration lines that the report lists without ``--all``."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ReportSection:
-    """The section of a ``mcast check-change`` report that covers one VLAN or one set of equivalent VLANs.
-
-    ``title`` never contains text from the input files.
-    """
-
-    title: str
-    lines: tuple[str, ...]
-    is_failed: bool
-    responsible: tuple[Culprit, ...]
+_MAX_CAUSES = 10
+"""The maximum number of causes of doubts that the report lists without ``--all``."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -70,6 +81,8 @@ class ChangeReport:
     """The values of ``--accept``. They have been applied to ``unverified``, but not to the assumptions."""
     unmatched: tuple[str, ...] = ()
     """The values of ``--accept`` that match no doubt. They are derived from ``acceptances``, if given."""
+    changed_files: tuple[str, ...] | None = None
+    """The files that differ between OLD and NEW. They are listed only for a pass, and not for a ticket."""
 
     def __post_init__(self) -> None:
         if self.acceptances:
@@ -195,16 +208,16 @@ class ChangeReport:
     @cached_property
     def sections(self) -> tuple[ReportSection, ...]:
         """The sections of the report: one for each kind of rejection and one for each simulated VLAN."""
-        sections = _rejection_sections(self._leading_rejections)
+        sections = rejection_sections(self._leading_rejections)
         if self.losses:
-            sections.append(_loss_section("Lost connectivity", self.losses, is_failed=True))
+            sections.append(loss_section("Lost connectivity", self.losses, is_failed=True))
         if self.accepted_losses:
             title = "Accepted loss of connectivity"
-            sections.append(_loss_section(title, self.accepted_losses, is_failed=False))
+            sections.append(loss_section(title, self.accepted_losses, is_failed=False))
         if self.needs_boot:
             return (*sections, *(replace(section, is_failed=False) for section in self._predicted_sections))
         consequences = [each for each in self.result.rejections if each not in self._leading_rejections]
-        return (*sections, *self._predicted_sections, *_rejection_sections(consequences))
+        return (*sections, *self._predicted_sections, *rejection_sections(consequences))
 
     @cached_property
     def _leading_rejections(self) -> list[Rejection]:
@@ -222,9 +235,9 @@ class ChangeReport:
 
     @cached_property
     def _predicted_sections(self) -> tuple[ReportSection, ...]:
-        sections = [_vlan_section(group, self._is_tolerated) for group in self._comparisons_by_vlans]
+        sections = [vlan_section(group, self._is_tolerated) for group in self._comparisons_by_vlans]
         if self.result.cluster is not None:
-            sections.append(_cluster_section(self.result.cluster, is_failed=bool(self._cluster_problems)))
+            sections.append(cluster_section(self.result.cluster, is_failed=bool(self._cluster_problems)))
         if self.result.boot is not None:
             lines = tuple(self.result.boot.lines())
             sections.append(ReportSection(title=BOOT_TITLE, lines=lines, is_failed=False, responsible=()))
@@ -260,6 +273,8 @@ class ChangeReport:
         excluded.
         """
         notes = list(self.result.notes)
+        if self.changed_files is not None:
+            notes.append(describe_changed_files(self.changed_files))
         if self.result.skipped_vlans:
             notes.append(f"Changed, but excluded by --vlan: {format_vlans(self.result.skipped_vlans)}.")
         return notes
@@ -281,7 +296,7 @@ class ChangeReport:
     def _decision(self) -> Decision[Doubt]:
         failures = [section for section in self.sections if section.is_failed]
         limits = [doubt for doubt in self.limits if not is_accepted(doubt, self.acceptances)]
-        doubts: list[Doubt] = [*self.unverified, *limits]
+        doubts: list[Doubt] = [*sorted(self.unverified, key=rank), *limits]
         return decide(failures, doubts, self.context)
 
     @property
@@ -319,7 +334,34 @@ class ChangeReport:
     def next_steps(self) -> list[NextStep]:
         """The steps that turn an unverified result into a verdict. Any other result has none."""
         decision = self._decision
-        return [] if decision.is_failed else list_next_steps(decision.doubts)
+        return [] if decision.is_failed else list_next_steps(decision.doubts, self._omitted)
+
+    @cached_property
+    def causes(self) -> list[list[Unverified]]:
+        """The open doubts by cause, most important first. A line that has failed a need was evaluated."""
+        culprits = self.responsible if self.failed_needs else ()
+        blamed = {(culprit.file, culprit.line) for culprit in culprits if culprit.line}
+        doubts = [doubt for doubt in self.unverified if (doubt.file, doubt.line) not in blamed]
+        return group_by_cause(sorted(doubts, key=rank), self.nodes)
+
+    @property
+    def _open_causes(self) -> list[Sequence[Doubt]]:
+        """The ``causes``, followed by the ``limits`` that withhold a pass."""
+        return [*self.causes, *([doubt] for doubt in self._decision.doubts[len(self.unverified) :])]
+
+    def open_doubts(self, *, evaluated: bool) -> list[Unverified]:
+        """Return the doubts in ``causes`` that result from an evaluation, or else all others."""
+        return [doubt for cause in self.causes for doubt in cause if is_evaluated(doubt) is evaluated]
+
+    @property
+    def _max_causes(self) -> int:
+        if self.result.boot is None:
+            return _MAX_CAUSES
+        return MAX_DOUBTS_AFTER_FAILURE if self._decision.is_failed else MAX_DOUBTS
+
+    @property
+    def _omitted(self) -> list[Unverified]:
+        return [doubt for cause in self.causes[self._max_causes :] for doubt in cause]
 
     @property
     def advice(self) -> str:
@@ -344,7 +386,8 @@ class ChangeReport:
             for item in self.unverified
             if not (isinstance(item, PossibleLoss) and is_intended(item.loss, intended))
         ]
-        return replace(self, intended=intended, unverified=remaining).next_steps
+        decision = replace(self, intended=intended, unverified=remaining)._decision
+        return [] if decision.is_failed else list_next_steps(decision.doubts, self._omitted)
 
     def as_data(self) -> dict[str, object]:
         """Return the report as a JSON document."""
@@ -369,6 +412,7 @@ class ChangeReport:
             "advice": self.advice,
             "skipped_vlans": list(self.result.skipped_vlans),
             "notes": list(self.result.notes),
+            **({} if self.changed_files is None else {"changed_files": list(self.changed_files)}),
             "assumptions": [assumption.as_data() for assumption in self.result.assumptions],
         }
 
@@ -385,7 +429,7 @@ class ChangeReport:
         """Yield the text report. Its last line is the verdict."""
         is_brief = self.result.boot is not None and not show_all
         omitted = [
-            _vlan_section(group, self._is_tolerated)
+            vlan_section(group, self._is_tolerated)
             for group in self._comparisons_by_vlans
             if is_brief and all(comparison.is_uneventful for comparison in group)
         ]
@@ -404,16 +448,19 @@ class ChangeReport:
         has_results = any(section.title != NEEDS_TITLE for section in self.sections)
         if self.unconfirmed_failures:
             yield "These results lack the effects of the files that were not evaluated."
-        elif has_results and self.unverified:
+        elif has_results and not all(map(is_evaluated, self.unverified)):
             yield "The changes that were not evaluated could cause loss that these results do not show."
         yield from self.notes
         yield from assumption_lines(self._listed_assumptions(), self.nodes, show_all=show_all)
-        limit = None if show_all else _MAX_LISTED
-        if is_brief:
-            limit = MAX_DOUBTS_AFTER_FAILURE if self.exit_code is ExitCode.FAILED else MAX_DOUBTS
-        yield from doubt_lines("Accepted without evaluation:", self.accepted, limit)
-        yield from doubt_lines("Not evaluated:", self.unverified, limit)
-        if len(self._decision.doubts) > 1:  # The verdict has the step for a single doubt.
+        accepted = group_by_cause(self.accepted, self.nodes)
+        limit = None if show_all else self._max_causes
+        yield from doubt_lines("Accepted without evaluation:", accepted[:limit])
+        yield from omission_lines([] if show_all else accepted[limit:])
+        shown = self.causes[:limit]
+        yield from doubt_lines("Findings:", [cause for cause in shown if is_evaluated(cause[0])])
+        yield from doubt_lines("Not evaluated:", [cause for cause in shown if not is_evaluated(cause[0])])
+        yield from omission_lines(self.causes[len(shown) :])
+        if len(self._open_causes) > 1:  # The verdict has the step for a single cause.
             yield from next_step_lines(self.next_steps, show_all=show_all)
         if self.advice:
             yield f"Next step: {self.advice}"
@@ -462,24 +509,20 @@ class ChangeReport:
     def _unverified_verdict(self) -> str:
         if not self.next_steps:
             return ""
-        first, *others = self._decision.doubts
-        next_step = self.next_steps[0].describe()
-        if self.unverified and first.code is None:
-            total = len(self.unverified)
-            changes = "1 change was" if total == 1 else f"{total} changes were"
-            if self.next_steps[0].remedy == BOOT_REMEDY:
-                next_step = BOOT_REMEDY
-            elif required := [step for step in self.next_steps if not step.accept]:
-                next_step = required[0].describe()
-            elif total > 1:
-                forms = sorted({"FILE:LINE" if item.line else "FILE" for item in self.unverified})
-                next_step = f"review and then accept with --accept {' or '.join(forms)} for each change"
-            return f"UNVERIFIED: {changes} not evaluated; {next_step}"
+        causes = self._open_causes
+        first = causes[0][0]
+        problem = first.reason
+        if self.causes:
+            problem = describe_cause(self.causes[0])
+            if first.file and not is_evaluated(first):
+                problem = f"{join_places(map(location, self.causes[0]))}: {problem}"
+        if isinstance(first, Downtime) and self.result.needs is not None and self.result.needs.are_met:
+            problem = f"the final state is predicted to be healthy, but {problem}"
         if self.is_strict and isinstance(first, Assumption):
             problem = "no traffic is lost, but the result depends on assumptions and --strict is set"
-        else:
-            problem = f"{first.reason} (and {len(others)} more)" if others else first.reason
-        return f"UNVERIFIED: {problem}; {next_step}"
+        elif len(causes) > 1:
+            problem += f" (and {len(causes) - 1} more)"
+        return f"UNVERIFIED: {problem}; {step_for(causes[0], self.next_steps).describe()}"
 
     def _passed_verdict(self) -> str:
         for need in self.needs:
@@ -491,6 +534,8 @@ class ChangeReport:
             return "PASSED: the cluster is healthy after the reboot"
         if self.result.comparisons or self.result.cluster is not None:
             return "PASSED: no host loses traffic that it receives today"
+        if self.changed_files == () and not self.accepted:
+            return "PASSED: OLD and NEW do not differ"
         qualifier = "other change" if self.accepted else "change"
         return f"PASSED: no {qualifier} removes a path that a host may use"
 
@@ -520,8 +565,8 @@ def _loss_verdict(losses: Sequence[ConnectivityLoss], selectors: Sequence[str], 
 
 
 def _loss_options(selectors: Sequence[str]) -> str:
-    options = " ".join(f"--accept-loss {shlex.quote(name)}" for name in selectors[:_MAX_LISTED])
-    return f"{options}, and so on" if len(selectors) > _MAX_LISTED else options
+    options = " ".join(f"--accept-loss {shlex.quote(name)}" for name in selectors[:MAX_LISTED])
+    return f"{options}, and so on" if len(selectors) > MAX_LISTED else options
 
 
 def _remaining_fault(need: NeedChange) -> str:
@@ -533,76 +578,3 @@ def _remaining_fault(need: NeedChange) -> str:
     fault = f"{result.title} is still {result.health} ({result.reason})"
     hint = "" if need.is_only_listed else "; --require-healthy makes this a failure"
     return f"PASSED: nothing gets worse, but {fault}{hint}"
-
-
-def _rejection_sections(rejections: Sequence[Rejection]) -> list[ReportSection]:
-    """Return one section for each title, in which each reason appears once."""
-    by_title: dict[str, dict[str, list[Culprit]]] = {}
-    for rejection in rejections:
-        by_title.setdefault(rejection.title, {}).setdefault(rejection.reason, []).extend(
-            rejection.responsible
-        )
-    sections = []
-    for title, by_reason in by_title.items():
-        lines, responsible = [], []
-        for reason, culprits in by_reason.items():
-            lines.append(f"{'cut off' if title == GUESTS_TITLE else 'invalid'}: {reason}")
-            lines += responsible_lines(culprits)
-            responsible += culprits
-        sections.append(
-            ReportSection(title=title, lines=tuple(lines), is_failed=True, responsible=tuple(responsible))
-        )
-    return sections
-
-
-def _cluster_section(cluster: ClusterComparison, *, is_failed: bool) -> ReportSection:
-    lines = [f"worse: {problem}" for problem in cluster.worse]
-    lines += cluster.remarks
-    lines += responsible_lines(cluster.responsible)
-    title = "Cluster links and quorum"
-    return ReportSection(
-        title=title, lines=tuple(lines), is_failed=is_failed, responsible=cluster.responsible
-    )
-
-
-def _loss_section(title: str, losses: Sequence[ConnectivityLoss], *, is_failed: bool) -> ReportSection:
-    lines = []
-    for loss in losses[:_MAX_LISTED]:
-        lines.append(loss.reason)
-        if loss.cut_off:
-            names = ", ".join(loss.cut_off[:_MAX_CUT_OFF])
-            if len(loss.cut_off) > _MAX_CUT_OFF:
-                names += f" and {len(loss.cut_off) - _MAX_CUT_OFF} more"
-            lines.append(f"  cut off: {names}")
-        lines += (f"  {line}" for line in responsible_lines(loss.responsible))
-    if len(losses) > _MAX_LISTED:
-        lines.append(f"and {len(losses) - _MAX_LISTED} more; use --json to list them")
-    responsible = _distinct_culprits(losses) if is_failed else ()
-    return ReportSection(title=title, lines=tuple(lines), is_failed=is_failed, responsible=responsible)
-
-
-def _distinct_culprits(results: Sequence[ConnectivityLoss | NetworkComparison]) -> tuple[Culprit, ...]:
-    culprits: list[Culprit] = []
-    for result in results:
-        culprits += result.responsible
-    return tuple(dict.fromkeys(culprits))
-
-
-def _vlan_section(
-    comparisons: Sequence[NetworkComparison], is_tolerated: Callable[[NetworkComparison], bool]
-) -> ReportSection:
-    """Combine the simulations of one VLAN, which may carry several corosync links as well as other hosts."""
-    first, *others = comparisons
-    title = format_vlans(first.network.vlans)
-    if first.network.is_cluster:
-        title += " (cluster)"
-    lines = list(comparison_lines(first))
-    for comparison in others:
-        lines.append(f"{format_subtitle(comparison.network, first.network)}:")
-        lines += (f"  {line}" for line in comparison_lines(comparison))
-    responsible = _distinct_culprits(comparisons)
-    lines += responsible_lines(responsible)
-
-    has_regression = any(comparison.worse and not is_tolerated(comparison) for comparison in comparisons)
-    is_failed = has_regression or any(comparison.fences_node for comparison in comparisons)
-    return ReportSection(title=title, lines=tuple(lines), is_failed=is_failed, responsible=responsible)

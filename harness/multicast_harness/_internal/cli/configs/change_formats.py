@@ -11,7 +11,8 @@ from typing import TYPE_CHECKING
 from multicast_harness._internal.assumptions import Assumption, summarize
 from multicast_harness._internal.changes.change_check.line_diff import Unverified
 from multicast_harness._internal.changes.change_check.listings import describe_change, location
-from multicast_harness._internal.changes.change_check.report import ChangeReport, ReportSection
+from multicast_harness._internal.changes.change_check.report import ChangeReport
+from multicast_harness._internal.changes.change_check.report_sections import ReportSection
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import OutputKind
 from multicast_harness._internal.reporting.html.target import PAGE
@@ -74,7 +75,8 @@ def _markdown_lines(report: ChangeReport) -> Iterator[str]:
     yield from _block("Responsible changes", map(describe_change, report.responsible))
     for section in report.sections:
         yield from _block(section.title, section.lines)
-    yield from _block("Not evaluated", _reasons(report.unverified))
+    yield from _block("Findings", _reasons(report.open_doubts(evaluated=True)))
+    yield from _block("Not evaluated", _reasons(report.open_doubts(evaluated=False)))
     yield from _block("Accepted without evaluation", _reasons(report.accepted))
     yield from _block("Notes", report.notes)
     yield from _block("Assumptions", summarize(report.result.assumptions, limit=None))

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
-from multicast_harness._internal.changes.change_check.line_diff import Unverified
+from multicast_harness._internal.changes.change_check.line_diff import MeasuredChange, Unverified
 from multicast_harness._internal.changes.change_check.rejections import Rejection
 from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.site.host_settings.sysctl_changes import SysctlChange, compare_sysctls
@@ -52,7 +52,7 @@ def state_findings(measurement: BootMeasurement) -> Iterator[Rejection | Unverif
         problems += _sysctl_problems(measurement, host)
         yield from _unit_doubts(measurement, host)
         for problem in problems:
-            yield Unverified(
+            yield MeasuredChange(
                 file="", reason=f"after the reboot, {host} {problem}", code=AssumptionCode.HOST_SETTING
             )
 
@@ -78,7 +78,7 @@ def _unit_doubts(measurement: BootMeasurement, host: str) -> Iterator[Unverified
             reason = f"the run has not tested the new {abbreviate(keys, _MAX_NAMED)} of {name} on {host}"
         else:
             continue
-        yield Unverified(file="", reason=reason, code=code)
+        yield MeasuredChange(file="", reason=reason, code=code)
 
 
 def changes_paths(measurement: BootMeasurement) -> bool:

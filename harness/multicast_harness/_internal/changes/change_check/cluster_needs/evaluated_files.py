@@ -13,7 +13,7 @@ from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.service_files import all_files
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.guest_files import guest_id, used_storage
-from multicast_harness._internal.ingest.host_service_files import etc_path, only_tunes_kernel
+from multicast_harness._internal.ingest.host_service_files import only_tunes_kernel
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.storage_files import (
     changes_only_servers,
@@ -30,6 +30,7 @@ from .deliberate_moves import Finding, Revision
 from .guests import evaluated_guest_files
 from .host_services import changes_only_service_servers
 from .nfs_exports import export_findings
+from .node_files import NodeFiles
 from .stale_references import RemovedAddresses
 
 
@@ -50,13 +51,8 @@ def revise_files(
             continue
         earlier, member = before.member if before else None, after.member
         is_on_node = not member.host or match_device_name(member.host, needs.new.running)
-        is_copy = earlier is None and _is_usual_copy(after, needs, new)
         is_tuning = only_tunes_kernel(earlier, member) or changes_unrelated_options(earlier, member)
-        if (
-            is_copy
-            or is_tuning
-            or (knows_nodes and changes_only_service_servers(earlier, member, needs, new))
-        ):
+        if is_tuning or (knows_nodes and changes_only_service_servers(earlier, member, needs, new)):
             evaluated.add(member.name)
         if knows_nodes and is_on_node and changes_only_servers(earlier, member):
             evaluated.add(member.name)
@@ -64,6 +60,15 @@ def revise_files(
         if knows_nodes and earlier and is_exports_file(member) and member.host in needs.new.hosts:
             evaluated.add(member.name)
             yield from export_findings(earlier, member, RemovedAddresses(needs.old, needs.new))
+
+    added = {after.member.name for before, after in pair_files(old.files, new.files) if after and not before}
+    for node in sorted(needs.new.running.keys() - needs.old.running.keys()):
+        files, peers = NodeFiles(new), needs.old.running.keys() & needs.new.running.keys()
+        copies = added.intersection(files.copies(node, peers))
+        evaluated |= copies
+        # Without such a file, the node's folder holds only its network configuration.
+        if any(isinstance(finding, UnparsedFile) and finding.file in copies for finding in findings):
+            yield from files.missing(node, peers)
 
     unread = {file.assumption for file in new.files if file.problem and file.member.name in evaluated}
     for finding in findings:
@@ -113,16 +118,3 @@ def _is_server_firewall(file: InputFile, needs: NeedsCheck) -> bool:
     host = file.member.host
     is_server = host in needs.new.firewalls and host not in needs.new.setting.nodes
     return is_server and bool(file.evidence.rules) and needs.comparison.are_met
-
-
-def _is_usual_copy(file: InputFile, needs: NeedsCheck, site: Site) -> bool:
-    """Return whether a new node gets a file on which the existing nodes agree."""
-    path = etc_path(file.member)
-    if not path or file.member.host not in needs.new.running.keys() - needs.old.running.keys():
-        return False
-    peers = [
-        peer for peer in site.files if etc_path(peer.member) == path and peer.member.host in needs.old.running
-    ]
-    # A single file may contain the identity of its node, unless the whole cluster shares it.
-    is_common = len(peers) > 1 or path.startswith("/etc/pve/")
-    return is_common and {peer.digest for peer in peers} == {file.digest}

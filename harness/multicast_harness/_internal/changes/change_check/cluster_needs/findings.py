@@ -31,6 +31,7 @@ from .evaluated_files import revise_files
 from .guests import GuestCheck
 from .host_services import service_findings
 from .migration import revise_migration
+from .node_files import files_of_leaving_nodes
 from .node_settings import closed_cluster_ports, node_faults, renamed_nodes
 from .quorum_device import leftover_two_node, lost_tolerance, new_server_lines
 from .replication import replication_findings
@@ -105,7 +106,8 @@ def _deliberate_changes(change: CheckedChange) -> Iterator[Revision]:
         if pair.new.device.cluster:
             cluster_changes += pair.changes
     yield from DeliberateMoves(needs, change.sites, cluster_changes).revisions(change.findings)
-    evaluated = new_server_lines(needs, cluster_changes) | _files_of_leaving_nodes(needs, change.sites[0])
+    evaluated = new_server_lines(needs, cluster_changes)
+    evaluated |= {(name, 0) for name in files_of_leaving_nodes(needs, change.sites[0])}
     yield from (Revision(finding) for finding in change.findings if _place(finding) in evaluated)
 
 
@@ -143,18 +145,6 @@ def _outdated_copies(needs: NeedsCheck, old_site: Site, new_site: Site) -> Itera
         if 0 < version < latest:
             reason = f"{member.host} has config_version {version} instead of {latest}, so it cannot rejoin"
             yield FaultyLine(file=member.name, reason=f"{reason}; give all nodes the same file", need=QUORUM)
-
-
-def _files_of_leaving_nodes(needs: NeedsCheck, old_site: Site) -> set[tuple[str, int]]:
-    """Return the places of the findings about whole files of the nodes that leave the cluster."""
-    leaving = needs.old.running.keys() - needs.new.running.keys()
-    places = set()
-    for file in old_site.files:
-        # Apart from corosync.conf, a file in /etc/pve may be the only copy of a setting of the cluster.
-        is_shared = file.member.path.startswith("/etc/pve/") and file.cluster is None
-        if file.member.host in leaving and not is_shared:
-            places.add((str(file.path), 0))
-    return places
 
 
 def _place(finding: Finding) -> tuple[str, int] | None:

@@ -18,7 +18,7 @@ from multicast_harness._internal.ingest.load import Site, with_restored_files
 from multicast_harness._internal.ingest.unrelated_files import places_of
 
 _ROUTINE = "this file has changed, but not in a way that can affect a need"
-_Entry = Member | Unread
+Entry = Member | Unread
 
 
 def restore_changed_files(old: Site, new: Site, *, is_partial: bool) -> tuple[Site, Site]:
@@ -27,7 +27,7 @@ def restore_changed_files(old: Site, new: Site, *, is_partial: bool) -> tuple[Si
     If ``is_partial`` is true, a file that ``new`` lacks is unchanged.
     """
     before, after = _unrelated_entries(old), _unrelated_entries(new)
-    differing = {key for key in after if key not in before or not _is_same(before[key], after[key])}
+    differing = {key for key in after if key not in before or not is_same(before[key], after[key])}
     if not is_partial:
         differing |= before.keys() - after.keys()
     routine = _routine_changes(old, new, differing)
@@ -47,21 +47,44 @@ def restore_changed_files(old: Site, new: Site, *, is_partial: bool) -> tuple[Si
     return old, replace(new, inputs=replace(new.inputs, guesses=tuple(guesses)))
 
 
-def _unrelated_entries(site: Site) -> dict[str, _Entry]:
-    entries: list[_Entry] = [*site.inputs.unrelated, *site.inputs.unrelated_unread]
+def changed_files(old: Site, new: Site) -> tuple[str, ...]:
+    """Return the files that are edited, added or removed. Only a removed file has its name in OLD."""
+    before = {file_key(old, entry.name): entry for entry in all_entries(old)}
+    after = {file_key(new, entry.name): entry for entry in all_entries(new)}
+    if len(before) == len(after) == 1:  # Two single files are versions of each other, whatever their names.
+        before = dict(zip(after, before.values(), strict=True))
+    names = []
+    for key, entry in (before | after).items():
+        is_kept = key in before and key in after and before[key].host == entry.host
+        if not (is_kept and is_same(before[key], entry)):
+            names.append(entry.name)
+    return tuple(sorted(names))
+
+
+def all_entries(site: Site) -> list[Entry]:
+    """Return the files, keys and links of a site, including those that are set aside."""
+    inputs = site.inputs
+    files = (*site.given, *inputs.members, *inputs.unparsed, *inputs.kernel_state, *inputs.unrelated)
+    entries: list[Entry] = [*inputs.unread, *inputs.unrelated_unread, *files]
+    return list({entry.name: entry for entry in entries}.values())
+
+
+def _unrelated_entries(site: Site) -> dict[str, Entry]:
+    entries: list[Entry] = [*site.inputs.unrelated, *site.inputs.unrelated_unread]
     return {file_key(site, entry.name): entry for entry in entries}
 
 
 def _used_keys(site: Site) -> set[str]:
-    entries: list[_Entry] = [*site.inputs.members, *site.inputs.unread]
+    entries: list[Entry] = [*site.inputs.members, *site.inputs.unread]
     return {file_key(site, entry.name) for entry in entries}
 
 
-def _content(entry: _Entry) -> Member | None:
+def _content(entry: Entry) -> Member | None:
     return entry.content if isinstance(entry, Unread) else entry
 
 
-def _is_same(old: _Entry, new: _Entry) -> bool:
+def is_same(old: Entry, new: Entry) -> bool:
+    """Return whether two entries have the same content and are equally executable, or are equal links."""
     before, after = _content(old), _content(new)
     if before is None or after is None:
         are_both_unknown = before is None and after is None
@@ -70,7 +93,7 @@ def _is_same(old: _Entry, new: _Entry) -> bool:
     return not has_other_mode and digest_of(before) == digest_of(after)
 
 
-def _link_target(entry: _Entry) -> str:
+def _link_target(entry: Entry) -> str:
     return entry.link_target if isinstance(entry, Unread) else ""
 
 
@@ -88,7 +111,7 @@ def _routine_changes(old: Site, new: Site, keys: set[str]) -> Mapping[str, str]:
     return routine
 
 
-def _is_routine(path: str, old: _Entry | None, new: _Entry | None) -> bool:
+def _is_routine(path: str, old: Entry | None, new: Entry | None) -> bool:
     texts = []
     for entry in (old, new):
         if entry is None:

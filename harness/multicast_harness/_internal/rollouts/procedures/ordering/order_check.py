@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from multicast_harness._internal.changes.change_check.line_diff import Downtime, Unverified
+from multicast_harness._internal.changes.change_check.line_diff import REHEARSAL_REMEDY, Downtime, Unverified
 from multicast_harness._internal.changes.change_check.needs_check import OrderFindings
 from multicast_harness._internal.changes.needs.reloading import fixed_changes
 from multicast_harness._internal.changes.needs.state import SiteState, is_same_config
@@ -24,7 +24,6 @@ from .transients import list_phases
 from .vpc_suspension import suspension_assumptions
 
 _LABEL = "a step of the change"
-_REHEARSE = "run mcast rehearse for a procedure"
 
 
 def check_order(old: SiteState, new: SiteState, source: str) -> OrderFindings:
@@ -36,8 +35,8 @@ def check_order(old: SiteState, new: SiteState, source: str) -> OrderFindings:
     has_interruptions = any(map(list_phases, order.transitions))
     findings = OrderFindings(unverified=doubts, has_interruptions=has_interruptions)
     if not order.harm and _stops_running_node(order, old):
-        note = f"Quorum holds only if corosync is stopped on each node while its links change; {_REHEARSE}."
-        return replace(findings, notes=(note,))
+        note = "Quorum holds only if corosync is stopped on each node while its links change"
+        return replace(findings, notes=(f"{note}; {REHEARSAL_REMEDY}.",))
     return findings
 
 
@@ -79,7 +78,8 @@ def _report_unsafe_order(order: Order, old: SiteState, new: SiteState, source: s
     problem = _describe_problem(order, old, new, steps)
     last_step = order.transitions[-1].step
     kind = Unverified if order.transitions[-1].is_impossible else Downtime
-    return kind(file=file, reason=f'{problem}; after "{last_step.text}", {order.harm}; {_REHEARSE}')
+    reason = f'{problem}; after "{last_step.text}", {order.harm}'
+    return kind(file=file, reason=reason, remedy=REHEARSAL_REMEDY)
 
 
 def _describe_problem(order: Order, old: SiteState, new: SiteState, steps: str) -> str:
