@@ -2,6 +2,7 @@
 
 import shlex
 import shutil
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -218,14 +219,29 @@ def test_pass_states_that_nothing_has_changed():
 
 def test_line_that_breaks_a_need_is_not_also_listed_as_unevaluated():
     write_site("old", 3)
-    for file in Path("old").glob("n*/etc/network/interfaces"):
-        text = file.read_text().replace("eno1", "vmbr0")
-        file.write_text(f"iface eno1 inet manual\n{text}\tbridge-ports eno1\n")
     shutil.copytree("old", "new")
-    for file in Path("new").glob("n*/etc/network/interfaces"):
-        file.write_text(file.read_text() + "\tmtu 9000\n")
+    file = Path("new/n1/etc/network/interfaces")
+    file.write_text(file.read_text() + "\tmtu 9000\n")
     report = check_change("old", "new", flows=["tcp:192.0.2.0/24:3260"])
+    (culprit,) = report.responsible
+    blamed, other = (Unverified(file=culprit.file, line=line, reason="unknown") for line in (culprit.line, 1))
 
-    blamed = {(culprit.file, culprit.line) for culprit in report.responsible}
-    assert blamed & {(doubt.file, doubt.line) for doubt in report.unverified}
-    assert not blamed & {(doubt.file, doubt.line) for cause in report.causes for doubt in cause}
+    assert replace(report, unverified=[blamed, other]).causes == [[other]]
+
+
+@pytest.mark.parametrize(
+    ("rule", "advises_boot"),
+    [
+        ("POSTROUTING -s 10.99.0.0/24 -o eno1 -j MASQUERADE", False),
+        ("PREROUTING -i eno1 -p tcp --dport 443 -j DNAT --to-destination 10.99.0.2", True),
+    ],
+)
+def test_boot_is_not_advised_for_a_new_source_translation(rule, advises_boot):
+    write_site("old", 3)
+    shutil.copytree("old", "new")
+    file = Path("new/n1/etc/network/interfaces")
+    file.write_text(file.read_text() + f"\tpost-up iptables -t nat -A {rule}\n")
+    report = check_change("old", "new")
+
+    assert report.status == "unverified"
+    assert (BOOT_REMEDY in report.verdict) is advises_boot

@@ -80,8 +80,17 @@ def _is_unbootable(before: InputFile | None, after: InputFile | None) -> bool:
         return True
     if is_sysctl_file(path) and _adds_untestable_sysctl(path, old, new):
         return True
+    if _source_translations(path, new) - _source_translations(path, old):
+        return True  # They apply to the traffic of guests, which a lab does not have.
     has_limits = any(unapplied_settings(path, new, old)) or any(unapplied_settings(path, old, new))
     return has_limits and not has_only_tuning_limits(path, old, new)
+
+
+def _source_translations(path: str, text: str) -> set[tuple[str, ...]]:
+    commands = (command for line in parse_startup_file(path, text) for command in line.commands)
+    return {
+        command.argv for command in commands if command.chain and command.target in {"MASQUERADE", "SNAT"}
+    }
 
 
 def _adds_untestable_sysctl(path: str, old_text: str, new_text: str) -> bool:
