@@ -514,7 +514,7 @@ class ChangeReport:
         problem = first.reason
         if self.causes:
             problem = describe_cause(self.causes[0])
-            if first.file and not is_evaluated(first):
+            if first.file and not isinstance(first, Downtime):
                 problem = f"{join_places(map(location, self.causes[0]))}: {problem}"
         if isinstance(first, Downtime) and self.result.needs is not None and self.result.needs.are_met:
             problem = f"the final state is predicted to be healthy, but {problem}"
