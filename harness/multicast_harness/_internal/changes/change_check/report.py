@@ -273,11 +273,15 @@ class ChangeReport:
         excluded.
         """
         notes = list(self.result.notes)
-        if self.changed_files is not None:
-            notes.append(describe_changed_files(self.changed_files))
         if self.result.skipped_vlans:
             notes.append(f"Changed, but excluded by --vlan: {format_vlans(self.result.skipped_vlans)}.")
         return notes
+
+    @property
+    def printed_notes(self) -> list[str]:
+        """The notes, and the files that a pass covers."""
+        changes = [] if self.changed_files is None else [describe_changed_files(self.changed_files)]
+        return self.notes + changes
 
     @property
     def status(self) -> str:
@@ -450,7 +454,7 @@ class ChangeReport:
             yield "These results lack the effects of the files that were not evaluated."
         elif has_results and not all(map(is_evaluated, self.unverified)):
             yield "The changes that were not evaluated could cause loss that these results do not show."
-        yield from self.notes
+        yield from self.printed_notes
         yield from assumption_lines(self._listed_assumptions(), self.nodes, show_all=show_all)
         accepted = group_by_cause(self.accepted, self.nodes)
         limit = None if show_all else self._max_causes

@@ -78,7 +78,7 @@ def _markdown_lines(report: ChangeReport) -> Iterator[str]:
     yield from _block("Findings", _reasons(report.open_doubts(evaluated=True)))
     yield from _block("Not evaluated", _reasons(report.open_doubts(evaluated=False)))
     yield from _block("Accepted without evaluation", _reasons(report.accepted))
-    yield from _block("Notes", report.notes)
+    yield from _block("Notes", report.printed_notes)
     yield from _block("Assumptions", summarize(report.result.assumptions, limit=None))
 
 
