@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Hashable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from itertools import takewhile
 
 from multicast_harness._internal.text import split_at_nodes
@@ -35,9 +35,9 @@ def group_by_cause(doubts: Iterable[Unverified], nodes: Sequence[str] = ()) -> l
 
     ``nodes`` identifies the host of a doubt that has no file.
     """
-    causes: dict[Hashable, list[Unverified]] = {}
+    causes: dict[object, list[Unverified]] = {}
     for doubt in doubts:
-        place: Hashable = doubt.file, doubt.line
+        place: object = doubt.file, doubt.line
         hosts: Sequence[str] = ()
         if match := _HOST_FILE.fullmatch(doubt.file):
             place, hosts = (match["root"], match["path"]), [match["host"]]
