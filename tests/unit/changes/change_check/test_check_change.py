@@ -62,8 +62,9 @@ def test_removing_querier_fails_with_explanation(folders):
     assert "  worse: node-left -> node-right, lost for " in done.stdout
     assert "querier" in done.stdout
     assert f"  responsible: {new / 'left.cfg'}:10: removed: ip igmp snooping querier\n" in done.stdout
-    assert done.stdout.endswith(
-        "\nFAILED: more traffic is lost after the change: 2 pairs, such as node-left -> node-right\n"
+    assert done.stdout.splitlines()[-1].startswith(
+        "FAILED: more traffic is lost after the change: 2 pairs, such as node-left -> node-right; "
+        'an unverified default decides this loss: multicast arrives if cisco-catalyst has "flood_until: '
     )
 
 

@@ -37,6 +37,8 @@ class CheckResult:
     losses: tuple[ConnectivityLoss, ...] = ()
     needs: NeedsComparison | None = None
     boot: BootResult | None = None
+    deciding_default: Assumption | None = None
+    """The unverified vendor default with whose alternative a loss of multicast does not occur."""
 
     def impaired_needs(self, losses: Sequence[ConnectivityLoss]) -> set[str]:
         """Return the names of the needs that fail a check other than their trace.

@@ -16,6 +16,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode, 
 from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.ingest.draft.hosts.uplinks import is_host
+from multicast_harness._internal.ingest.draft.measured_profiles import stated_values
 from multicast_harness._internal.ingest.file_parser import InputFile
 from multicast_harness._internal.ingest.host_systems import guess_policy
 from multicast_harness._internal.ingest.load import Site
@@ -67,6 +68,7 @@ from .switches.lag_count import lag_count_rejections
 from .switches.link_aggregation import minimum_links_rejections
 from .switches.multicast_settings import is_multicast_change
 from .switches.platform_guess import without_platform_guesses
+from .uncertain_failures import default_behind_failure
 from .unchecked_addresses import address_doubts
 from .unknown_switch import compare_on_unknown_switch, flooding_assumptions
 from .unverified_lines import one_per_line, responsible_places, unverified_files, unverified_settings
@@ -200,6 +202,8 @@ class ChangeCheck:
 
         assumptions = self._assumptions_among(findings, comparisons)
         vendor_defaults, remarks_on_defaults = self._vary_vendor_defaults(comparisons, campaign, on_progress)
+        for switch in self._before.measured.values():
+            assumptions += stated_values(switch)
         assumptions += vendor_defaults
         assumptions += network_assumptions(
             self.networks,
@@ -224,6 +228,9 @@ class ChangeCheck:
             notes=tuple(self._notes(remarks_on_defaults)),
             needs=needs,
             losses=tuple(losses),
+            deciding_default=default_behind_failure(
+                self.needs, comparisons, campaign, require_healthy=self._options.require_healthy
+            ),
             cluster=cluster if cluster is not None and cluster.has_results else None,
         )
         if self.needs is None or CheckScope.END_STATE not in self._options.scope:

@@ -59,6 +59,7 @@ from .report_sections import (
     rejection_sections,
     vlan_section,
 )
+from .uncertain_failures import describe_deciding_default
 
 NEEDS_TITLE = "Needs of the cluster"
 _MAX_CAUSES = 10
@@ -414,6 +415,7 @@ class ChangeReport:
             "accepted": [asdict(item) for item in self.accepted],
             "next_steps": [step.as_data() for step in self.next_steps],
             "advice": self.advice,
+            "deciding_default": self.result.deciding_default and self.result.deciding_default.as_data(),
             "skipped_vlans": list(self.result.skipped_vlans),
             "notes": list(self.result.notes),
             **({} if self.changed_files is None else {"changed_files": list(self.changed_files)}),
@@ -477,11 +479,12 @@ class ChangeReport:
             return verdict
         if self._leading_rejections:
             return f"FAILED: {self._leading_rejections[0].consequence}"
+        uncertainty = describe_deciding_default(self.result.deciding_default)
         if verdict := self._need_verdict():
-            return verdict
+            return verdict + uncertainty
         if self.worse:
-            pairs = format_pairs(self.worse)
-            return f"FAILED: more traffic is lost after the change: {pairs}{self._restart_clause}"
+            pairs = format_pairs(self.worse) + self._restart_clause
+            return f"FAILED: more traffic is lost after the change: {pairs}{uncertainty}"
         if self._cluster_problems:
             return f"FAILED: {self._cluster_problems[0]}"
         for comparison in self.result.comparisons:
