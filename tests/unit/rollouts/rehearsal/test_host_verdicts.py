@@ -86,7 +86,7 @@ def test_new_gateway_outside_the_subnet_is_not_assumed_to_exist():
     ("text", "expected"),
     [
         (HOSTS + "10.1.20.90 nas\n", ExitCode.PASSED),
-        (HOSTS + "10.1.20.31 n3\n", ExitCode.PASSED),  # The first entry applies.
+        (HOSTS + "10.1.20.31 n3\n", ExitCode.UNVERIFIED),  # glibc sorts the addresses of a name.
         (TYPO, ExitCode.FAILED),
         (HOSTS.replace("10.1.20.11", "127.0.1.1"), ExitCode.FAILED),
         (HOSTS.replace("10.1.20.13 n3\n", ""), ExitCode.UNVERIFIED),

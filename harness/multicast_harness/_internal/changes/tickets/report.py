@@ -11,7 +11,8 @@ from multicast_harness._internal.ingest.tickets.status import TicketLine, Ticket
 from multicast_harness._internal.site.vlan_ranges import format_ranges
 from ..change_check.blame import Culprit
 from ..change_check.listings import describe_change
-from ..change_check.report import ChangeReport, ReportSection
+from ..change_check.report import ChangeReport
+from ..change_check.report_sections import ReportSection
 
 
 def report_fields(report: ChangeReport) -> dict[str, Any]:
