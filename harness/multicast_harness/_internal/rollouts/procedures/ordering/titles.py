@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import re
+from collections import Counter
 from collections.abc import Iterable, Iterator
 
 from multicast_harness._internal.changes.change_check.line_diff import SettingChange, changed_settings
@@ -16,7 +16,6 @@ from .switch_settings import VERBS, changed_ports, moving_lines, port_changes, q
 
 _MAX_PORTS = 2
 _MAX_LENGTH = 80
-_VLAN_LIST = re.compile(r"vlan [\d, -]+")
 
 
 def step_title(transition: StepTransition) -> str:
@@ -56,8 +55,20 @@ def _switch_changes(old: SiteSwitch, new: SiteSwitch) -> Iterator[str]:
     for change, names in ports_by_change.items():
         yield f"{change} on {abbreviate(names, _MAX_PORTS)}"
     others = (line.change for line, subjects in lines if described.isdisjoint(subjects))
-    # A list of VLANs and separate declarations are equivalent, and the changes to the VLANs are listed above.
-    yield from _quote(change for change in others if not _VLAN_LIST.fullmatch(str(change.setting.clause)))
+    yield from _quote(change for change in others if not _declares_listed_vlan(change, old, new))
+
+
+def _declares_listed_vlan(change: SettingChange, old: SiteSwitch, new: SiteSwitch) -> bool:
+    """Return whether a line is a list of VLANs, or declares a VLAN that the other version has in a list."""
+    own = new if change.kind == "added" else old
+    number = change.setting.line.number
+    declared = {vlan.number for vlan in own.device.vlans.values() if vlan.lines.get("vlan") == number}
+    for switch in (old, new):
+        vlans = switch.device.vlans.values()
+        per_line = Counter(vlan.lines["vlan"] for vlan in vlans if "vlan" in vlan.lines)
+        if any(vlan.number in declared and per_line[vlan.lines.get("vlan", 0)] > 1 for vlan in vlans):
+            return True
+    return False
 
 
 def _host_changes(old: Host, new: Host) -> list[str]:
