@@ -51,8 +51,10 @@ def kernel_assumptions(variant: LoadedVariant, plan: Plan, names: Names) -> Iter
         yield from _tree_queries(plan, with_stp, has_multicast=bool(multicast))
         yield from _tree_restarts(plan, with_stp)
     for bond in plan.bonds:
+        if bond.options.mode == BondMode.BALANCE_ALB:
+            yield from _balanced_multicast(plan, bond, multicast)
         if bond.options.mode in {BondMode.BALANCE_TLB, BondMode.BALANCE_ALB}:
-            yield from _transmit_balancing(plan, bond, multicast)
+            yield from _standby_paths(plan, bond)
     yield from _guest_reports(plan, multicast)
     yield from _receivers_without_address(variant, plan, names)
 
@@ -94,21 +96,27 @@ def _tree_queries(plan: Plan, with_stp: set[str], *, has_multicast: bool) -> Ite
             )
 
 
-def _transmit_balancing(plan: Plan, bond: PlanBond, multicast: list[PlanStream]) -> Iterator[Assumption]:
-    """Yield the assumptions about the traffic that a bond sends on its standby members.
+def _balanced_multicast(plan: Plan, bond: PlanBond, multicast: list[PlanStream]) -> Iterator[Assumption]:
+    """Yield the assumptions about the multicast that a balance-alb bond sends on its standby members.
 
-    balance-tlb balances only unicast. balance-alb exempts broadcasts and IGMP (bond_xmit_alb_slave_get).
+    The driver exempts only broadcasts and IGMP (bond_xmit_alb_slave_get).
     """
     is_bridge = any(switch.name == bond.end.device for switch in plan.switches)
-    for stream in multicast if bond.options.mode == BondMode.BALANCE_ALB else ():
+    for stream in multicast:
         reports = stream.group.version == 6 and bond.end.device in stream.receivers
         if is_bridge or reports or bond.end.device in stream.senders:
             reason = _BALANCED_MULTICAST.format(bond.owner)
             yield AssumptionCode.HOST_BOND.assumption(file=str(plan.file), reason=reason)
+
+
+def _standby_paths(plan: Plan, bond: PlanBond) -> Iterator[Assumption]:
+    """Yield an assumption for the first step that can affect the paths of a bond's standby members."""
     switches = {link.b[0] for link in plan.links if link.a[0] == bond.far_end.device}
+    if len(switches) < 2:
+        return
     transit = {link.a for link in plan.links if not plan.switch(link.a[0]).is_bond}
     transit |= {link.b for link in plan.links if link.a in transit}
-    for action in plan.actions if len(switches) > 1 else ():
+    for action in plan.actions:
         ends = (*action.ends, *action.blocked_ends, *(entry.end for entry in action.impaired))
         if action.partitions or any((end.device, end.port) in transit for end in ends):
             reason = _OTHER_PATH.format(mode=bond.options.mode, owner=bond.owner)

@@ -97,7 +97,9 @@ class CatalogueEntry:
     def variant_texts(self) -> Iterator[str]:
         """Yield the name and the description of each variant."""
         variants = self.tree.get("variants")
-        for name, variant in variants.entries if isinstance(variants, Mapping) else ():
+        if not isinstance(variants, Mapping):
+            return
+        for name, variant in variants.entries:
             yield name.text
             yield from _texts(variant.get("about") if isinstance(variant, Mapping) else None)
 

@@ -299,7 +299,9 @@ class Querier:
 
         See br_port_state_selection. The next ``tick`` sends the first of these queries.
         """
-        for port in self._ports if self.is_active else ():
+        if not self.is_active:
+            return
+        for port in self._ports:
             self._port_startup_left[port] = self._config.startup_query_count
             self._port_timers.set(port, now)
 

@@ -42,7 +42,7 @@ def plan_bridge_firewalls(
     switches: Sequence[PlanSwitch],
     entries: Mapping[str, SwitchEntry],
     errors: ErrorCollector,
-    sources: Sequence[IPv4Network | IPv6Network] = (),
+    sources: Sequence[IPv4Network | IPv6Network],
 ) -> dict[str, list[SwitchFilter]]:
     """Return the packet filters for the bridges that have a ``forward_firewall`` setting, keyed by broadcast
     domain. ``sources`` lists the addresses from which hosts can send, apart from the bridge's own subnet.

@@ -21,7 +21,9 @@ def depends_on_bridge_race(plan: Plan, evaluated: Evaluated, domain: Domain) -> 
     # The first bridge that queries silences the others. If their queries cross, all of them can yield.
     if len(queriers) > 1 and domain.saw(ActionKind.LINK_UP):
         return True
-    for action in domain.actions if domain.dialect is Dialect.MLD else ():
+    if domain.dialect is not Dialect.MLD:
+        return False
+    for action in domain.actions:
         effect_s = 0.0
         if action.target in bridges and _stops_snooping(action):
             # The bridge leaves ff02::6a unless its last report was suppressed, which triggers a query.

@@ -66,7 +66,9 @@ class JunosCommand:
     def statements(self) -> Iterator[StatementPath]:
         """Yield one path for each option of the command, and for each value in a bracketed list."""
         path = self.path(self.words)
-        for option in _split_options(path) if path else ():
+        if not path:
+            return
+        for option in _split_options(path):
             start, values = _split_values(option)
             yield from ((*start, value) for value in values)
 

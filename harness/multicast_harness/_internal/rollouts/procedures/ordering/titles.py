@@ -54,21 +54,26 @@ def _switch_changes(old: SiteSwitch, new: SiteSwitch) -> Iterator[str]:
             ports_by_change.setdefault(join_names(phrases), []).append(name)
     for change, names in ports_by_change.items():
         yield f"{change} on {abbreviate(names, _MAX_PORTS)}"
-    others = (line.change for line, subjects in lines if described.isdisjoint(subjects))
-    yield from _quote(change for change in others if not _declares_listed_vlan(change, old, new))
+    listed = _listed_vlans(old) | _listed_vlans(new)
+    added, removed = _declaring_lines(new, listed), _declaring_lines(old, listed)
+    others = []
+    for line, subjects in lines:
+        # A list of VLANs is equivalent to separate declarations, and the changed VLANs are named above.
+        declarations = added if line.change.kind == "added" else removed
+        if described.isdisjoint(subjects) and line.change.setting.line.number not in declarations:
+            others.append(line.change)
+    yield from _quote(others)
 
 
-def _declares_listed_vlan(change: SettingChange, old: SiteSwitch, new: SiteSwitch) -> bool:
-    """Return whether a line is a list of VLANs, or declares a VLAN that the other version has in a list."""
-    own = new if change.kind == "added" else old
-    number = change.setting.line.number
-    declared = {vlan.number for vlan in own.device.vlans.values() if vlan.lines.get("vlan") == number}
-    for switch in (old, new):
-        vlans = switch.device.vlans.values()
-        per_line = Counter(vlan.lines["vlan"] for vlan in vlans if "vlan" in vlan.lines)
-        if any(vlan.number in declared and per_line[vlan.lines.get("vlan", 0)] > 1 for vlan in vlans):
-            return True
-    return False
+def _listed_vlans(switch: SiteSwitch) -> set[int]:
+    """Return the VLANs that share the line of their declaration with another VLAN."""
+    lines = {vlan.number: vlan.lines["vlan"] for vlan in switch.device.vlans.values() if "vlan" in vlan.lines}
+    per_line = Counter(lines.values())
+    return {number for number, line in lines.items() if per_line[line] > 1}
+
+
+def _declaring_lines(switch: SiteSwitch, numbers: set[int]) -> set[int | None]:
+    return {vlan.lines.get("vlan") for vlan in switch.device.vlans.values() if vlan.number in numbers}
 
 
 def _host_changes(old: Host, new: Host) -> list[str]:
