@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator
 
 from ..assumptions import Assumption, AssumptionCode
+from ..net.wire.membership import GroupRecord, RecordReport, RecordType
 from ..scenario.loader import LoadedVariant
 from ..scenario.profiles import DataPlane
 from ..scenario.sections.bonds import BondMode
@@ -37,6 +38,10 @@ _GUEST_REPORTS = (
     'only for the host that has the bridge; set "resend_igmp: 0" for guests, or name the bridge NODE-NAME '
     "after its host"
 )
+_TRACKED_HOSTS = (
+    "the model keeps one source list for each port of {}, but with fast leave, Linux also tracks each host, "
+    "and can forward other sources after a record has excluded some"
+)
 _NO_ADDRESS = (
     "{} is assumed to receive IPv4 multicast while it has no address, but the rp_filter that systemd enables "
     'drops it; define the interface under "nics" and set "rp_filter"'
@@ -56,6 +61,7 @@ def kernel_assumptions(variant: LoadedVariant, plan: Plan, names: Names) -> Iter
         if bond.options.mode in {BondMode.BALANCE_TLB, BondMode.BALANCE_ALB}:
             yield from _standby_paths(plan, bond)
     yield from _guest_reports(plan, multicast)
+    yield from _fast_leave_with_exclusions(plan)
     yield from _receivers_without_address(variant, plan, names)
 
 
@@ -143,6 +149,27 @@ def _guest_reports(plan: Plan, multicast: list[PlanStream]) -> Iterator[Assumpti
             doubted.add(bridge)
             reason = _GUEST_REPORTS.format(node=host.owner, bridge=bridge)
             yield AssumptionCode.HOST_BOND.assumption(file=str(plan.file), line=action.line, reason=reason)
+
+
+def _fast_leave_with_exclusions(plan: Plan) -> Iterator[Assumption]:
+    """Yield an assumption for each Linux bridge with fast leave, if a forged record excludes sources."""
+    records: list[GroupRecord] = []
+    for action in plan.actions:
+        if action.forgery is not None and isinstance(action.forgery.message, RecordReport):
+            records += action.forgery.message.records
+    # In EXCLUDE mode, a BLOCK record also excludes its sources.
+    excluding = {RecordType.IS_EX, RecordType.TO_EX, RecordType.BLOCK}
+    if not any(record.sources and record.type in excluding for record in records):
+        return
+    bridges = set()
+    for name, config in snooping_configurations(plan):
+        has_fast_leave = config.fast_leave or config.fast_leave_ports
+        if config.is_linux_bridge and config.source_filtering and has_fast_leave:
+            bridges.add(chassis_of(name))
+    for name in sorted(bridges):
+        yield AssumptionCode.MULTICAST_SETTING.assumption(
+            file=str(plan.file), reason=_TRACKED_HOSTS.format(name)
+        )
 
 
 def _receivers_without_address(variant: LoadedVariant, plan: Plan, names: Names) -> Iterator[Assumption]:
