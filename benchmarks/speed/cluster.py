@@ -26,7 +26,6 @@ from multicast_harness._internal.engine.common.base import Options
 from multicast_harness._internal.engine.netns.lab import Lab
 from multicast_harness._internal.engine.netns.linux.userns import isolate
 from multicast_harness._internal.engine.netns.workloads.probe_process import find
-from multicast_harness._internal.engine.runner.load import CpuLoad
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.loader import load
@@ -109,13 +108,21 @@ def plan_of(case: Case) -> Plan:
         return build(load(path).variants[0])
 
 
+def cpu_ticks() -> tuple[int, int]:
+    """Return the busy and the total CPU ticks of all cores (proc_stat(5))."""
+    fields = Path("/proc/stat").read_text(encoding="ascii").split()[1:9]
+    ticks = [int(field) for field in fields]
+    idle, iowait = ticks[3:5]
+    return sum(ticks) - idle - iowait, sum(ticks)
+
+
 class CountedLab(Lab):
     """A lab that measures interface traffic and CPU utilisation from ``from_s`` to the end of the run."""
 
     def __init__(self, plan: Plan, folder: Path, watch: Watch, from_s: float) -> None:
         super().__init__(plan, Options(folder=folder), watch)
         self._from_s = from_s
-        self._load = CpuLoad()
+        self._ticks_before = cpu_ticks()
         self._before = dict.fromkeys(COUNTERS, 0)
         self.passed = dict.fromkeys(COUNTERS, 0)
         """The interface counters, summed over all nodes."""
@@ -127,11 +134,13 @@ class CountedLab(Lab):
         self._end()
 
     def _begin(self) -> None:
-        self._load.mark()
+        self._ticks_before = cpu_ticks()
         self._before = self._counters()
 
     def _end(self) -> None:
-        self.busy = self._load.share() or 0.0
+        busy, total = cpu_ticks()
+        busy_before, total_before = self._ticks_before
+        self.busy = (busy - busy_before) / (total - total_before)
         self.passed = {name: count - self._before[name] for name, count in self._counters().items()}
 
     def _counters(self) -> dict[str, int]:

@@ -66,11 +66,3 @@ def __getattr__(name: str) -> object:
         if name in names:
             return getattr(import_module(f"{__name__}._internal.{module}"), name)
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-
-
-try:
-    from multicast_harness._compat import add_finder as _add_finder
-except ModuleNotFoundError:  # The standalone probe tools contain this file, but not the _compat package.
-    pass
-else:
-    _add_finder()

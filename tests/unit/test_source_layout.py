@@ -34,7 +34,7 @@ def test_package_contains_only_the_public_modules():
     modules = {path.stem for path in PACKAGE.glob("*.py")}
     packages = {path.parent.name for path in PACKAGE.glob("*/__init__.py")}
     assert modules == {"__init__", "__main__", "extend", "mininet"}
-    assert packages == {"_compat", "_internal", "shipped"}
+    assert packages == {"_internal", "shipped"}
 
 
 def test_internal_modules_have_plain_names():
@@ -49,7 +49,7 @@ def test_no_module_imports_a_private_name_of_another_module():
         for node in ast.walk(ast.parse(path.read_text("utf-8"))):
             if isinstance(node, ast.ImportFrom) and (node.level or node.module.startswith(PACKAGE.name)):
                 found += [(path.name, alias.name) for alias in node.names if re.match("_[^_]", alias.name)]
-    assert [entry for entry in found if entry[1] not in {"_compat", "_internal"}] == []
+    assert [entry for entry in found if entry[1] != "_internal"] == []
 
 
 def test_package_has_no_import_cycle():
