@@ -19,7 +19,8 @@ from multicast_harness._internal.analysis.observations.cluster_log import Cluste
 from multicast_harness._internal.analysis.observations.model import ToolRecord
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.netns.workloads.probe_process import find
-from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.session import run_plan
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync

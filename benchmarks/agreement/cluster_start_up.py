@@ -26,7 +26,8 @@ from pathlib import Path
 import yaml
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.session import run_plan
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
 

@@ -31,7 +31,7 @@ from functools import partial
 from pathlib import Path
 
 from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.plan.build import build_all
 

@@ -25,7 +25,7 @@ from pathlib import Path
 
 from multicast_harness._internal.engine.runner.folder import RECORDS
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.scenario.loader import files
 

@@ -25,7 +25,7 @@ from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.engine.runner.backends import DEFAULT, MODEL, create, names
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.outcome import Outcome
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.scenario.loader import files

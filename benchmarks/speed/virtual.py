@@ -26,7 +26,7 @@ from pathlib import Path
 
 from multicast_harness._internal.engine.kernels import cache
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.model import Plan
 

@@ -9,7 +9,7 @@ from multicast_harness._internal.analysis.comparison.model import Agreement
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
 

@@ -5,7 +5,7 @@ import textwrap
 from dataclasses import replace
 
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.workloads.omping import PlanOmping
 from multicast_harness._internal.plan.workloads.ssmping import PlanAsmping

@@ -106,7 +106,7 @@ def test_a_run_that_was_killed_has_no_verdict(runs):
 def test_only_existing_reports_are_overwritten(runs, tmp_path, capsys):
     own, notes = tmp_path / "own.html", tmp_path / "notes.html"
     notes.write_text("<html>my notes</html>", encoding="utf-8")
-    assert report(runs, "-o", notes) is ExitCode.HOST_CANNOT
+    assert report(runs, "-o", notes) is ExitCode.BAD_INPUT
     assert "is not a report written by mcast" in capsys.readouterr().err
     assert notes.read_text(encoding="utf-8") == "<html>my notes</html>"
     assert report(runs, "-o", own) is ExitCode.PASSED

@@ -19,7 +19,7 @@ from multicast_harness._internal.analysis.observations.model import HostDisturba
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan

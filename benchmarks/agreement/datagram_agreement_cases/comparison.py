@@ -17,7 +17,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.engine.batch.repetitions import with_repetitions
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.model import ActionKind, Plan

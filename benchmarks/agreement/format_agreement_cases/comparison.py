@@ -13,7 +13,7 @@ from multicast_harness._internal.engine.batch.repetitions import with_repetition
 from multicast_harness._internal.engine.runner.dispatch import Runs
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import HostError, ScenarioError
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.cluster_assumptions import LOST_INTERFACE

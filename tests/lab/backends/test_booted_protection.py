@@ -24,7 +24,7 @@ network:
 @pytest.fixture(scope="module")
 def results(tmp_path_factory):
     try:
-        cache.require_current(cache.release(cache.find()), "a booted node")
+        cache.release(cache.find())
     except HostError as error:
         pytest.skip(str(error))
     folder = tmp_path_factory.mktemp("booted")

@@ -8,7 +8,7 @@ from multicast_harness._internal.analysis.comparison.model import Agreement
 from multicast_harness._internal.analysis.observations.model import TableUpdate
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load

@@ -21,7 +21,7 @@ from multicast_harness._internal.engine.netns import NetnsBackend
 from multicast_harness._internal.engine.netns.lab import Lab
 from multicast_harness._internal.engine.netns.linux.userns import isolate
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
 

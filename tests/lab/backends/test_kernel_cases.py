@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
 from support.scenarios.kernel_cases import KERNEL_CASES, scenario_text

@@ -12,7 +12,7 @@ from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.engine.mininet import MininetBackend
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.plan.build import build_all
 

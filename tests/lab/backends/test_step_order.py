@@ -7,7 +7,7 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.engine.runner.dispatch import Runs
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.model import Action, ActionKind, End
 

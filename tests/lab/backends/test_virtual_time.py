@@ -19,7 +19,7 @@ from multicast_harness._internal.engine.runner.events import PhaseEntered, Progr
 from multicast_harness._internal.engine.runner.folder import RECORDS
 from multicast_harness._internal.engine.runner.pace import Pace
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.engine.virtual import memory
 from multicast_harness._internal.engine.virtual.guest_kernel import command
 from multicast_harness._internal.errors import ExitCode, LabError

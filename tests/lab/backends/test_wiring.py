@@ -16,7 +16,7 @@ from multicast_harness._internal.engine.netns.linux.namespaces import inside, qu
 from multicast_harness._internal.engine.netns.linux.sockets import INTERFACE, INTERFACE_INDEX
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
 pytestmark = pytest.mark.lab

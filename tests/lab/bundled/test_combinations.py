@@ -8,7 +8,7 @@ from multicast_harness._internal.analysis.observations.model import Igmp, StepEx
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.net.wire import igmp, pcap
 from multicast_harness._internal.net.wire.membership import Query, Report
 from multicast_harness._internal.plan.build import build_all

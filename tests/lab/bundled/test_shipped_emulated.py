@@ -10,7 +10,7 @@ from dataclasses import replace
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.scenario.profiles import DataPlane
 
 from support.scenarios import bundled

@@ -19,8 +19,8 @@ from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import Status, judge
 from multicast_harness._internal.engine.runner.folder import name_of
 from multicast_harness._internal.engine.runner.pool import Pool
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.engine.runner.retry import MAX_RETRIES, SLOWDOWN_FACTOR
-from multicast_harness._internal.engine.runner.session import RunRequest
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.plan.serialize.text import digest
 from multicast_harness._internal.scenario.model import VariantRole

@@ -4,7 +4,7 @@ import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
 pytestmark = [

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
 SCENARIO = Path(__file__).parents[3] / "benchmarks" / "speed" / "large_cluster.scenario.yaml"

@@ -11,7 +11,7 @@ from multicast_harness._internal.analysis.observations.record import Reader, rea
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
 from tests.lab.process_tree import descendants

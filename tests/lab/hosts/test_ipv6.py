@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.net.wire import ethernet, ipv6, pcap
 from multicast_harness._internal.plan.build import build_all
 

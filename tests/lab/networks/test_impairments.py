@@ -26,7 +26,7 @@ from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import HostError
 from multicast_harness._internal.net.sockets.loop import Loop
 from multicast_harness._internal.plan.build import build_all

@@ -6,7 +6,7 @@ import pytest
 from multicast_harness._internal.analysis.observations.model import PortState
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 
 from tests.lab.model_comparison import run_both

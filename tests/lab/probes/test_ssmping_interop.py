@@ -26,7 +26,7 @@ from multicast_harness._internal.engine.netns.links.fabric import Fabric
 from multicast_harness._internal.engine.netns.links.losses import Losses
 from multicast_harness._internal.engine.netns.linux.namespaces import inside
 from multicast_harness._internal.engine.netns.linux.userns import has_capabilities
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.ssmping_statistics import AnswerStatistics
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 

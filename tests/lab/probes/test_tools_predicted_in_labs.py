@@ -16,7 +16,7 @@ from multicast_harness._internal.analysis.observations.model import ToolEnded, T
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.runner.backends import first_available
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.build import build_all
 from multicast_harness._internal.plan.types.implementations import Made
 from multicast_harness._internal.plan.workloads.mcfirst import PlanMcfirst

@@ -88,8 +88,6 @@ def test_owners_capabilities_and_environment_apply(tmp_path, backend, is_root):
         pytest.skip("this case needs root; fix: run as root")
     try:
         backends.create(backend).check_host()
-        if not is_root:
-            kernel_cache.require_current(backends.create(backend).kernel, "the owners of an image")
     except HostError as error:
         pytest.skip(str(error))
     if backend == "virtual":

@@ -7,7 +7,8 @@ from multicast_harness._internal.analysis.verdicts.model import Status
 from multicast_harness._internal.ingest.draft.text import scenario_text
 from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.ingest.valid_draft import draft_site
-from multicast_harness._internal.scenario.loader import BASE, load
+from multicast_harness._internal.scenario.loader import load
+from multicast_harness._internal.scenario.variant_merging import BASE
 from multicast_harness._internal.search.audit.run import audit
 from multicast_harness._internal.search.audit.site import read_site
 

@@ -19,7 +19,7 @@ from multicast_harness._internal.health.measurement import RunHealth
 from multicast_harness._internal.health.symptom import Symptom, View
 from multicast_harness._internal.output import write_output_folder
 from multicast_harness._internal.plan.build import build_all
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.rollouts.boot_check import gaps, image_choice, scripts, workflow
 from multicast_harness._internal.rollouts.boot_check.measurement import BootMeasurement
 from multicast_harness._internal.rollouts.boot_check.scenario import BootScenario

@@ -2,13 +2,11 @@
 
 import json
 import shutil
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from multicast_harness import (
     ArgumentError,
-    Case,
     ExitCode,
     HarnessError,
     audit,
@@ -148,19 +146,6 @@ def test_scenario_of_a_diagnosis_has_only_a_specified_policy(fencing: str | None
     case = diagnose_case(SUPPORT_CASE, fencing=fencing, lab=False, within_s=60)
     Path("case.scenario.yaml").write_text(case.as_scenario(shrink=False))
     assert policy_of(load_scenario("case.scenario.yaml", "fix")) == fencing
-
-
-def test_case_accepts_the_fencing_argument_of_earlier_releases() -> None:
-    case = diagnose_case(SUPPORT_CASE, fencing="sbd", lab=False, within_s=60)
-    assert case.fencing is not None
-    assert replace(case, fencing={"policy": "proxmox"}).fencing == {"policy": "proxmox"}
-    parts = {"report": case.report, "reading": case.reading, "simulation": case.simulation}
-    assert Case(**parts).fencing is None
-    assert Case(**parts, site=case.site).fencing == case.fencing
-    rebuilt = Case(**parts, fencing=case.fencing)
-    assert rebuilt.fencing == case.fencing
-    assert rebuilt.as_data() == case.as_data()
-    assert rebuilt.as_html()
 
 
 def test_fix_supplies_needs_and_fencing_unless_they_are_given() -> None:

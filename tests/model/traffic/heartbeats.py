@@ -16,8 +16,8 @@ from multicast_harness._internal.analysis.observations.record import KINDS as RE
 from multicast_harness._internal.engine.common.event_records import COMMON, EventContext
 from multicast_harness._internal.engine.common.host_programs import ToolKind, address_of
 from multicast_harness._internal.engine.common.probe_programs import KINDS as PROGRAMS
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     Effect,
     Endpoint,

@@ -33,7 +33,3 @@ def test_unrelated_word_gets_no_suggestion(mcast, typed):
     result = mcast(typed)
     assert result.code is ExitCode.BAD_INPUT
     assert result.err.endswith(f"No such command '{typed}'.\n")
-
-
-def test_former_command_name_is_still_accepted(mcast):
-    assert mcast("situations", "--help").code is ExitCode.PASSED

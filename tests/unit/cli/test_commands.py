@@ -153,14 +153,6 @@ def test_every_command_has_help_with_examples(mcast: Mcast) -> None:
     assert mcast("--version").out == f"mcast, version {multicast_harness.__version__}\n"
 
 
-def test_former_command_name_is_a_hidden_alias(mcast: Mcast) -> None:
-    former, today = mcast("situations", "--help"), mcast("platforms", "--help")
-    assert former.code is today.code is ExitCode.PASSED
-    assert former.out.splitlines()[1:] == today.out.splitlines()[1:]
-    assert " platforms" in mcast("--help").out
-    assert "situations" not in mcast("--help").out
-
-
 def test_help_starts_with_the_main_commands(mcast: Mcast) -> None:
     opening = "\n".join(mcast("--help").out.splitlines()[:16])
 

@@ -61,13 +61,12 @@ def contents(folder):
 def test_inputs_are_not_replaced_under_any_name(project, mcast, suffix):
     inputs = ["one.scenario.yaml", "other.scenario.yaml", "net.topology.yaml"]
     inputs += [f"{RUN}/{name}" for name in ("plan.json", "run.jsonl", "scenario-as-run.yaml")]
-    refused = ExitCode.HOST_CANNOT if suffix in {".htm", ".html"} else ExitCode.BAD_INPUT
     for number, name in enumerate(inputs):
         symbolic, hard = Path(f"symbolic{number}{suffix}"), Path(f"hard{number}{suffix}")
         symbolic.symlink_to(name)
         before = contents(project)
         for output in (name, f"runs/../{name}", str(project / name), str(symbolic)):
-            assert mcast(*COMMANDS[suffix], output).code is refused
+            assert mcast(*COMMANDS[suffix], output).code is ExitCode.BAD_INPUT
         hard.hardlink_to(name)
         assert "choose another name" in mcast(*COMMANDS[suffix], str(hard)).err
         assert contents(project) == {**before, project / hard: before[project / name]}

@@ -14,6 +14,7 @@ from functools import cache
 
 import click
 import pytest
+from multicast_harness import shipped
 from multicast_harness._internal.cli import _COMMANDS, cli
 from multicast_harness._internal.cli.configs.fix_inputs import _is_scenario
 from multicast_harness._internal.cli.review import merge
@@ -271,3 +272,19 @@ def test_audit_does_not_turn_its_input_folder_into_scenarios(tmp_path, mcast) ->
     ran = mcast("audit", str(tmp_path), "--write-scenarios", str(tmp_path / "found"))
     assert ran.code is ExitCode.BAD_INPUT
     assert "input folder" in ran.err
+
+
+@pytest.mark.parametrize(
+    ("command", "option", "value"),
+    [
+        ("rehearse", "--steps-file", "steps.txt"),
+        ("rehearse", "--write-scenario", "case.txt"),
+        ("diagnose", "--write-scenario", "case.txt"),
+    ],
+)
+def test_error_names_the_main_spelling_of_an_option(mcast, tmp_path, command, option, value):
+    (tmp_path / "steps.txt").write_text("apply nosuch\n", encoding="utf-8")
+    site = shipped.folder("examples") / "querier"
+    result = mcast(command, str(site / "old"), str(site / "new"), "--no-lab", option, str(tmp_path / value))
+    assert result.code is ExitCode.BAD_INPUT
+    assert f"Invalid value for {option}:" in result.err

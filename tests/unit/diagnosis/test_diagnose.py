@@ -7,9 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY, KNOWN_CAUSES
+from multicast_harness._internal.diagnosis.causes import CAUSES_BY_KEY, DEFINITIONS, KNOWN_CAUSES
 from multicast_harness._internal.diagnosis.rule_types import Weight
-from multicast_harness._internal.diagnosis.rules import RULES
 from multicast_harness._internal.diagnosis.topics.multicast.probe_findings import (
     is_link_local_alias,
 )
@@ -30,7 +29,7 @@ from multicast_harness._internal.facts import (
     TableOverflow,
     TotemSettings,
 )
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 
 from tests.unit.diagnosis.figures import answers, mesh, pair
 
@@ -378,9 +377,10 @@ def test_ipv6_probes_use_mld_querier_evidence():
 
 
 def test_every_rule_has_a_cause_and_every_cause_has_a_rule():
-    assert {rule.cause for rule in RULES} == set(CAUSES_BY_KEY)
-    assert {rule.cause for rule in RULES if rule.weight > 0} == {kind.key for kind in KNOWN_CAUSES}
-    assert all(rule.reason for rule in RULES)
+    rules = [rule for definition in DEFINITIONS for rule in definition.rules]
+    assert {rule.cause for rule in rules} == set(CAUSES_BY_KEY)
+    assert {rule.cause for rule in rules if rule.weight > 0} == {kind.key for kind in KNOWN_CAUSES}
+    assert all(rule.reason for rule in rules)
 
 
 def test_every_catalogue_entry_is_a_shipped_file():

@@ -146,7 +146,7 @@ def has_computing_assumption(request):
     return "instant-computing" in [item.code for item in result_assumptions(plan, ())]
 
 
-@pytest.mark.parametrize(("mark", "lab"), [(cache.MARK, "virtual"), (cache.PREVIOUS_MARK, "netns")])
+@pytest.mark.parametrize(("mark", "lab"), [(cache.MARK, "virtual"), ("-mcast8", "netns")])
 def test_booted_nodes_need_a_current_kernel(host, monkeypatch, mark, lab):
     host(mark)
     monkeypatch.setattr(NetnsBackend, "check_tools", lambda *_: None)

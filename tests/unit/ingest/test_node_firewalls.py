@@ -19,7 +19,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import (
     Direction,
     Packet,
 )
-from multicast_harness._internal.scenario.sections.network import Firewall
+from multicast_harness._internal.scenario.sections.firewall import Firewall
 from multicast_harness._internal.site.linux_commands import check_command
 
 from tests.unit.ingest.cluster_files import CLUSTER

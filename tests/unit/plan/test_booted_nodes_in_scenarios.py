@@ -107,13 +107,6 @@ def test_namespaces_need_root(tmp_path, monkeypatch):
         backends.create("netns").check_tools(plan)
 
 
-def test_kernel_without_cgroups_is_rejected(tmp_path, monkeypatch):
-    backend = backends.create("virtual")
-    monkeypatch.setattr(type(backend), "kernel", "6.1.1-mcast8")
-    with pytest.raises(HostError):
-        backend.check_tools(plan_of(tmp_path))
-
-
 def test_init_needs_permission_to_run_programs(tmp_path):
     with pytest.raises(ScenarioError, match="--allow-programs"):
         run_scenario(write_site(tmp_path, "", {}), backend="netns", folder=tmp_path / "runs")

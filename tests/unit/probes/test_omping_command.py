@@ -11,6 +11,7 @@ import multicast_harness
 import pytest
 from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.omping_config import (
     OmpingConfig,
     OmpingRole,
@@ -18,7 +19,6 @@ from multicast_harness._internal.net.protocols.probes.omping_config import (
     TransportMethod,
 )
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     OutputLine,
     PeerStatistics,

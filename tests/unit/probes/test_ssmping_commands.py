@@ -9,9 +9,9 @@ from ipaddress import ip_address
 
 import pytest
 from multicast_harness._internal.cli import execute
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.mcfirst import McFirst
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     JoinRequest,
     OutputLine,

@@ -18,7 +18,7 @@ from multicast_harness._internal.replica.cluster_scenario import (
 )
 from multicast_harness._internal.replica.hypotheses import HypothesisKind, list_hypotheses
 from multicast_harness._internal.replica.injection import Injections
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.replica.trial_lab import StalledError
 
 from tests.unit.replica.memberships import ALONE, SPLIT, WHOLE

@@ -10,7 +10,8 @@ from multicast_harness._internal.replica.application import corosync_application
 from multicast_harness._internal.replica.cluster_scenario import FIX, ClusterScenario, Onset
 from multicast_harness._internal.replica.kernel_state.model import HostState
 from multicast_harness._internal.replica.network import ReplicaNetwork
-from multicast_harness._internal.replica.site_replica import SiteReplica, plan_of
+from multicast_harness._internal.replica.plans import plan_of
+from multicast_harness._internal.replica.site_replica import SiteReplica
 from multicast_harness._internal.replica.switch_suspects import switch_suspects
 
 from tests.unit.replica.recorded_sites import corosync_conf, host, interface, two_links

@@ -5,7 +5,7 @@ from itertools import pairwise
 import pytest
 from multicast_harness._internal.replica.cluster_scenario import FIX, ClusterScenario, Onset
 from multicast_harness._internal.replica.kernel_state.model import DeviceChange
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.site.linux_commands import parse_command
 
 from tests.unit.replica.recorded_sites import corosync_conf, host, replica_of

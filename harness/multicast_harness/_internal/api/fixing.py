@@ -16,9 +16,9 @@ from ..engine.runner import backends
 from ..engine.runner.cached_assumptions import cacheable_assumptions, restore_paths
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.pool import Pool
+from ..engine.runner.request import RunRequest
 from ..engine.runner.review.checks import preview
 from ..engine.runner.sensitivity import Sensitivity, vendor_defaults
-from ..engine.runner.session import RunRequest
 from ..errors import HostError
 from ..plan.build import build
 from ..plan.relevance import relevant_assumptions

@@ -23,7 +23,8 @@ from ..errors import ArgumentError, Problem, ScenarioError, write_error
 from ..files import write_atomically
 from ..plan.build import build
 from ..plan.types.model import Plan
-from ..scenario.loader import SUFFIX, LoadedVariant, load
+from ..scenario.file_names import SUFFIX
+from ..scenario.loader import LoadedVariant, load
 from ..scenario.source import closest, parse, path_at
 from ..scenario.variant_path import split
 
@@ -159,15 +160,7 @@ def check_backend(name: str) -> None:
         raise ArgumentError("backend", str(backends.UnknownBackendError(name)))
 
 
-def predict(
-    plan: Source,
-    *,
-    backend: str = backends.MODEL,
-    listen: Listener = ignore,
-    key: str = "",
-    seed: int | None = None,
-    alternatives: int = 0,
-) -> Prediction:
+def predict(scenario: Source, *, seed: int | None = None, alternatives: int = 0) -> Prediction:
     """Simulate a scenario in the model and evaluate its expectations.
 
     An invalid file raises ScenarioError. Errors during the simulation are returned in ``outcome.error``.
@@ -175,8 +168,8 @@ def predict(
     """
     from ..engine.runner.review.checks import reviewed_outcome  # noqa: PLC0415  most commands review nothing
 
-    planned, variant = _plan_and_variant(plan, seed)
-    found = prediction.predict(planned, backend=backend, listen=listen, key=key, explains_fault=True)
+    plan, variant = _plan_and_variant(scenario, seed)
+    found = prediction.predict(plan, explains_fault=True)
     return replace(found, outcome=with_alternatives(reviewed_outcome(found, variant), alternatives))
 
 
@@ -211,7 +204,7 @@ def run_scenario(  # noqa: PLR0913  one parameter for each option
     """
     from ..engine.lab_choice import with_chosen_lab  # noqa: PLC0415  predictions need no lab code
     from ..engine.runner.dispatch import Runs  # noqa: PLC0415
-    from ..engine.runner.session import RunRequest  # noqa: PLC0415
+    from ..engine.runner.request import RunRequest  # noqa: PLC0415
     from .inspecting import inspector_for  # noqa: PLC0415
 
     plan, variant = _plan_and_variant(scenario, seed)

@@ -26,8 +26,9 @@ from ..ingest.valid_draft import ValidDraft, draft_site, valid_draft, with_profi
 from ..plan.build import build
 from ..plan.types.model import Plan
 from ..plan.workloads.corosync import PlanCorosync
-from ..scenario.loader import BASE, LoadedVariant, load
+from ..scenario.loader import LoadedVariant, load
 from ..scenario.source import Data
+from ..scenario.variant_merging import BASE
 from ..site.changes import NO_CONDITIONS, FaultConditions
 from ..site.cluster import Transport
 from ..testing.trial import Edit, TimedBatch, duration, edited

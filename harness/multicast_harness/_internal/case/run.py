@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -20,7 +20,6 @@ from ..ingest.load import Site
 from ..ingest.valid_draft import ValidDraft, specified_fencing
 from ..reporting.diagram.model import GUESSED_PROFILE
 from ..scenario.cluster_config.corosync_rejections import RejectedConfigError
-from ..scenario.source import Data
 from ..secrets import redact
 from ..site.changes import SiteChange
 from ..terminal import replace_unprintable
@@ -60,12 +59,6 @@ class Case:
     replay: Replay | None = field(default=None, repr=False)
     site: Site = field(default_factory=lambda: Site(inputs=Inputs(), given=()), repr=False)
     fix: ChosenFix | None = field(default=None, repr=False)
-    fencing: Mapping[str, Data] | None = field(default=None, repr=False)
-    """The ``fencing`` section of a replica's scenario. It defaults to the policy that ``site`` specifies."""
-
-    def __post_init__(self) -> None:
-        if self.fencing is None:
-            object.__setattr__(self, "fencing", specified_fencing(self.site))
 
     @property
     def exit_code(self) -> ExitCode:
@@ -129,7 +122,7 @@ class Case:
             replay=self.replay,
             site=self.site,
             fix=self.fix,
-            fencing=self.fencing,
+            fencing=specified_fencing(self.site),
             shrinks=shrink,
             on_progress=on_progress,
             on_warning=on_warning,

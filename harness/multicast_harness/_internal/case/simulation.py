@@ -59,7 +59,6 @@ from .repair import Repair, find_repair
 MODEL = "model"
 """The location label for assumptions about the simulation itself."""
 
-Status = ReproductionStatus
 _BREAK_UP_S = 90.0
 """The simulated time after a loss of multicast, which leaves a margin for the random timers of a lab."""
 ONLY_FIREWALLS = "firewalls"
@@ -98,7 +97,11 @@ class Simulation:
     @property
     def shows_symptom(self) -> bool:
         """Whether the configuration causes the observed symptom in the model, possibly with other details."""
-        return self.reproduction.status is Status.REPRODUCED or self.is_only_late or self.is_only_symmetric
+        return (
+            self.reproduction.status is ReproductionStatus.REPRODUCED
+            or self.is_only_late
+            or self.is_only_symmetric
+        )
 
     def explains(self, reading: Reading) -> bool:
         """Return whether the model reproduces the symptom, and its fix removes every probable cause.
@@ -106,7 +109,11 @@ class Simulation:
         A daemon that has exited is no further cause, because corosync can abort on a faulty network.
         """
         repair = self.repair
-        if self.reproduction.status is not Status.REPRODUCED or repair is None or not repair.fix.is_verified:
+        if (
+            self.reproduction.status is not ReproductionStatus.REPRODUCED
+            or repair is None
+            or not repair.fix.is_verified
+        ):
             return False
         causes = [*reading.faults[:1], *reading.assessment.faults]
         return all(repair.removes(cause.key) or cause.key in DAEMON_EXITS for cause in causes)
@@ -116,7 +123,9 @@ def not_attempted(reason: str, observed: Symptom) -> Simulation:
     """Return the result for a case that the model does not simulate."""
     text = f"The symptom was not simulated, because {reason}."
     return Simulation(
-        reproduction=Reproduction(status=Status.NOT_ATTEMPTED, text=text, observed=observed.describe())
+        reproduction=Reproduction(
+            status=ReproductionStatus.NOT_ATTEMPTED, text=text, observed=observed.describe()
+        )
     )
 
 
@@ -134,7 +143,7 @@ def simulate(valid: ValidDraft, reading: Reading, observed: Symptom, batch: Time
         result = _with_host_interfaces(result, {n.name: n.renamed_interfaces for n in valid.draft.nodes})
     has_own_config = is_present and bool(valid.own_configs)
     is_modelled = all(cause.key in MODELLED_CAUSES for cause in _probable_causes(reading, observed))
-    is_complete = is_modelled and result.reproduction.status is Status.REPRODUCED
+    is_complete = is_modelled and result.reproduction.status is ReproductionStatus.REPRODUCED
     if (has_down_interface or has_own_config) and not is_complete:
         with suppress(TimeLimitError, ScenarioError):  # A scenario cannot express every differing setting.
             return _with_recorded_faults(valid, result, reading, observed, batch)
@@ -161,7 +170,7 @@ def _with_recorded_faults(
     trace = trace_losses(variant, plan, batch, reading.assessment.traffic)
     predicted = _predict(variant, plan, trace, reading, observed, batch)
     differences = _describe_differences(predicted, observed)
-    if configured.reproduction.status is Status.REPRODUCED:
+    if configured.reproduction.status is ReproductionStatus.REPRODUCED:
         return replace(configured, replayed=None if differences else predicted)
     outcome = (
         f"differs in {differences}, so there may be a further fault"
@@ -174,7 +183,7 @@ def _with_recorded_faults(
     if down:
         replayed.append(f"a cluster interface of {listed(down)} is down, blocked or without its address")
         lead, state = "The model cannot explain why an interface is unusable.", "An interface was unusable."
-    status = Status.NOT_ATTEMPTED
+    status = ReproductionStatus.NOT_ATTEMPTED
     if configured.forecast is not None and configured.forecast.failure is not None:
         lead = f"The configuration alone causes a different failure in the model. {state}"
         status = configured.reproduction.status
@@ -311,7 +320,7 @@ def _with_snooping_switch(
         return None
     reproduction = replace(
         result.reproduction,
-        status=Status.PARTLY_REPRODUCED,
+        status=ReproductionStatus.PARTLY_REPRODUCED,
         text="The symptom appears if the unknown switch snoops without a querier, which no input confirms.",
         predicted=snooped.describe(),
     )
@@ -322,7 +331,7 @@ def _with_filtered_network(result: Simulation, filtered: FilteredNetwork, readin
     """Report a match that needs an injected fault. It suggests a cause, but cannot confirm it."""
     reproduction = replace(
         result.reproduction,
-        status=Status.PARTLY_REPRODUCED,
+        status=ReproductionStatus.PARTLY_REPRODUCED,
         text="The configuration works in the model, which shows the symptom if the network drops multicast.",
         predicted=filtered.failing.describe(),
         replayed=(FILTERED_TEXT,),
@@ -340,7 +349,7 @@ def _explain(
     """Search for the fix of a predicted failure, and add the findings or the doubts that follow from it."""
     is_explained = (
         _unmodelled_cause(reading, observed) is not None
-        and result.reproduction.status is not Status.REPRODUCED
+        and result.reproduction.status is not ReproductionStatus.REPRODUCED
     )
     if predicted.failure is None or is_explained:
         return result
@@ -353,10 +362,10 @@ def _explain(
         reason = f"the cluster works, but its configuration fails in the model: {predicted.describe()}"
         doubt = AssumptionCode.UNEXPLAINED_STATE.assumption(file=MODEL, reason=reason)
         return result if reading.faults else replace(result, doubts=(doubt,))
-    if result.reproduction.status is Status.NOT_REPRODUCED and (
+    if result.reproduction.status is ReproductionStatus.NOT_REPRODUCED and (
         text := _partial_match(result, predicted, reading, observed)
     ):
-        partly = replace(result.reproduction, status=Status.PARTLY_REPRODUCED, text=text)
+        partly = replace(result.reproduction, status=ReproductionStatus.PARTLY_REPRODUCED, text=text)
         is_symmetric = predicted.only_adds_direction(observed)
         result = replace(result, reproduction=partly, is_only_symmetric=is_symmetric)
     is_observed = observed.is_faulty or observed.is_stalled or bool(reading.faults)
@@ -461,7 +470,7 @@ def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reprod
         else _compare_without_symptom(predicted, reading, observed)
     )
     if (
-        status is Status.NOT_ATTEMPTED
+        status is ReproductionStatus.NOT_ATTEMPTED
         and predicted.failure is not None
         and _unmodelled_cause(reading, observed)
     ):
@@ -475,42 +484,49 @@ def _compare(predicted: Forecast, reading: Reading, observed: Symptom) -> Reprod
     )
 
 
-def _compare_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -> tuple[Status, str]:
+def _compare_symptom(
+    predicted: Forecast, reading: Reading, observed: Symptom
+) -> tuple[ReproductionStatus, str]:
     differences = _describe_differences(predicted, observed)
     if predicted.failure is not None and not differences:
         return (
-            Status.REPRODUCED,
+            ReproductionStatus.REPRODUCED,
             "The model reproduces the symptom from the configuration, with no fault injected.",
         )
     if (outside := _unmodelled_cause(reading, observed)) is not None:
-        return Status.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
+        return ReproductionStatus.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
     if predicted.failure is not None:
-        return Status.NOT_REPRODUCED, f"The model also fails, but its result differs in {differences}."
+        return (
+            ReproductionStatus.NOT_REPRODUCED,
+            f"The model also fails, but its result differs in {differences}.",
+        )
     reason = "the fault lies in equipment or settings that the model does not contain"
     if observed.is_past:
         reason = "the cluster has recovered, so the incident needed a trigger or an earlier configuration"
     elif observed.is_only_stalled:
         reason = f"either the stall needs more load than the model sends, or {reason}"
-    return Status.NOT_REPRODUCED, f"The configuration works in the model; {reason}."
+    return ReproductionStatus.NOT_REPRODUCED, f"The configuration works in the model; {reason}."
 
 
-def _compare_without_symptom(predicted: Forecast, reading: Reading, observed: Symptom) -> tuple[Status, str]:
+def _compare_without_symptom(
+    predicted: Forecast, reading: Reading, observed: Symptom
+) -> tuple[ReproductionStatus, str]:
     if (outside := _unmodelled_cause(reading, observed)) is not None:
-        return Status.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
+        return ReproductionStatus.NOT_ATTEMPTED, _NOT_COVERED.format(outside.key)
     if observed.is_disturbed and predicted.failure is not None:
-        return Status.NOT_REPRODUCED, (
+        return ReproductionStatus.NOT_REPRODUCED, (
             "The model fails, and the input shows a disturbance, but no loss of members, quorum or links "
             "that could confirm the prediction."
         )
     lack = "The input shows no loss of members, quorum or links to reproduce"
     if predicted.failure is None:
-        return Status.NOT_ATTEMPTED, f"{lack}, and the configuration works in the model."
+        return ReproductionStatus.NOT_ATTEMPTED, f"{lack}, and the configuration works in the model."
     if not _is_contradicted(reading, observed):
-        return Status.NOT_ATTEMPTED, f"{lack}, but the model predicts a failure."
+        return ReproductionStatus.NOT_ATTEMPTED, f"{lack}, but the model predicts a failure."
     other = (
         "the failure has not begun yet" if predicted.plan.duration_s > EXPIRED_S else "an assumption is wrong"
     )
-    return Status.NOT_REPRODUCED, (
+    return ReproductionStatus.NOT_REPRODUCED, (
         "The model predicts a failure that the observations contradict, so the prediction does not count as "
         f"evidence. Either the real network differs from the imported one, or {other}."
     )
@@ -582,7 +598,7 @@ def _findings(
         yield ModelFinding(
             cause=key,
             text=text if repair else text + describe_uncited(sites, predicted.plan, explanation),
-            is_confirmed=result.reproduction.status is Status.REPRODUCED and is_reliable,
+            is_confirmed=result.reproduction.status is ReproductionStatus.REPRODUCED and is_reliable,
             sites=sites,
             title=node_port_title(key, sites, predicted.plan),
             remedy=repair.fix.text if repair and is_new else "",

@@ -88,8 +88,6 @@ _WITHOUT_HEARTBEAT = frozenset(
     {"exec", "shell", "capture", "watch", "listen", "omping", "ssmping", "asmping", "ssmpingd", "mcfirst"}
 )
 """The commands that give the terminal to another program, or show live traffic until the user ends them."""
-_OTHER_NAMES = {"situations": "platforms"}
-"""Aliases for former command names and common guesses. They are not listed in the help."""
 _REQUESTS_FOR_EXAMPLES = frozenset({"list", "ls", "init", "new", "copy", "scenarios", "faults", "demo"})
 """The words that a new user may try in order to find or create a scenario."""
 _GROUPS = {
@@ -165,20 +163,21 @@ class _LazyGroup(SuggestingGroup):
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         del ctx
-        name = _OTHER_NAMES.get(cmd_name, cmd_name)
-        if name not in _COMMANDS:
+        if cmd_name not in _COMMANDS:
             return None
-        package = next((package for package, commands in _SUBPACKAGES.items() if name in commands), None)
+        package = next((package for package, commands in _SUBPACKAGES.items() if cmd_name in commands), None)
         if package is None:
             from .live.probe_tool import probe_tool  # noqa: PLC0415
 
-            return probe_tool(name)
-        module = "importing" if name == "import" else name.replace("-", "_")  # import is a keyword
+            return probe_tool(cmd_name)
+        module = "importing" if cmd_name == "import" else cmd_name.replace("-", "_")  # import is a keyword
         command = import_module(f"multicast_harness._internal.cli.{package}.{module}").command
         assert isinstance(command, click.Command)
         if not gc.isenabled():
             gc.freeze()  # a command that enables the collector need not scan its modules
-        command.epilog = "\n\n".join(advice for names, advice in _SIMILAR_COMMANDS.items() if name in names)
+        command.epilog = "\n\n".join(
+            advice for names, advice in _SIMILAR_COMMANDS.items() if cmd_name in names
+        )
         return command
 
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from ..facts import Fact, NothingHeard, PeerSilent, ProbeFigures
 from ..facts.names import join_names
 from ..facts.patterns import LossShape
-from ..net.protocols.probes.program import AnswerCast
+from ..net.protocols.probes.cast import AnswerCast
 from .causes import Cause
 from .diagnose import certainty, diagnose, first_finding
 from .fact_index import FactIndex, ProbePair

@@ -42,7 +42,7 @@ from ..facts.patterns import (
     LossShape,
     classify_loss,
 )
-from ..net.protocols.probes.program import AnswerCast
+from ..net.protocols.probes.cast import AnswerCast
 from .cluster_location import cluster_host_addresses, cluster_vlans, network_of
 from .incidents.current_state import lacks_nodes, latest_status
 from .incidents.inputs import find_timeline

@@ -11,11 +11,6 @@ from ..facts import Fact, Place
 from .causes import Cause, CauseEvidence
 
 
-def describe_fact(fact: Fact) -> str:
-    """Describe a fact briefly, omitting the host or switch that it concerns (``fact.where``)."""
-    return fact.describe()
-
-
 def fact_data(fact: Fact) -> dict[str, object]:
     """Convert a fact to a dictionary with its type and its known fields."""
     data: dict[str, object] = {"fact": type(fact).__name__}

@@ -13,7 +13,8 @@ from ..plan.types.model import Plan
 from ..scenario.model import Scenario
 from ..scenario.profiles import Profile
 from ..scenario.sections.bonds import Bond
-from ..scenario.sections.network import Firewall, Network, Nodes
+from ..scenario.sections.firewall import Firewall
+from ..scenario.sections.network import Network, Nodes
 from ..scenario.sections.tools import CorosyncUse
 from ..site.openings import MANAGED_TABLES, TRANSLATED_ZONES, Opening, firewalld_commands, nft_arguments
 from . import data

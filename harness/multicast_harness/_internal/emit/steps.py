@@ -155,7 +155,7 @@ class _SwitchInfo:
         )
 
 
-def steps_between(  # noqa: PLR0913  the parameters are released
+def steps_between(  # noqa: PLR0913  the optional ones are keywords
     platform: Platform,
     before: Settings,
     after: Settings,

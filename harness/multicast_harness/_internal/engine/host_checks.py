@@ -28,7 +28,6 @@ if TYPE_CHECKING:
 
 COROSYNC = "corosync"
 VIRTUAL_TIME = "virtual time"
-CURRENT_KERNEL = "a current kernel build"
 MMDEBSTRAP = "mmdebstrap"
 DEBIAN_KEYRING = "debian-archive-keyring"
 SUBORDINATE_IDS = "subordinate IDs"
@@ -177,12 +176,6 @@ def _virtual_time() -> Iterator[Finding]:
         yield Finding(name=VIRTUAL_TIME, ok=False, detail=error.missing, cure=cure, cost=cost)
         return
     yield Finding(name=VIRTUAL_TIME, ok=True, detail=f"Linux {release}", cure=cache.BUILD, cost=cost)
-    yield _try(
-        CURRENT_KERNEL,
-        lambda: cache.require_current(release, "booted nodes"),
-        cure=cache.REMEDY,
-        cost="nodes cannot boot in virtual time",
-    )
 
 
 def _kernel_remedy() -> str:

@@ -172,15 +172,13 @@ def _support(plans: Sequence[Plan], name: str) -> Support:
 def _support_in_virtual_time(plan: Plan) -> Support:
     """Rate a plan that has passed the backend's own checks. Raises HostError or LabError."""
     from ..site.linux_commands import link_types  # noqa: PLC0415  needed only for auto
-    from .virtual import VirtualBackend, memory  # noqa: PLC0415
+    from .virtual import memory  # noqa: PLC0415
 
     memory.choose_folder(memory.candidate_folders(), memory.limit_mb(plan))
     for commands in (*(host.commands for host in plan.hosts), *(step.commands for step in plan.actions)):
         for command in commands:
             if not all(map(has_link_type, link_types(command.argv))):
                 return Support.UNAVAILABLE
-    if _needs_restored_owners(plan) and not kernel_cache.is_current(VirtualBackend().kernel):
-        return Support.LIMITED
     return Support.FULL
 
 

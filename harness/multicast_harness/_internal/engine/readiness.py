@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from .host_checks import (
     BONDING,
     COROSYNC,
-    CURRENT_KERNEL,
     DEBIAN_KEYRING,
     MMDEBSTRAP,
     SUBORDINATE_IDS,
@@ -23,7 +22,7 @@ _FAULTS = "reproducing faults"
 _FIXES = "validating fixes"
 _BOOT = "booted nodes"
 
-_BOOT_CHECKS = (COROSYNC, MMDEBSTRAP, DEBIAN_KEYRING, SUBORDINATE_IDS, VIRTUAL_TIME, CURRENT_KERNEL)
+_BOOT_CHECKS = (COROSYNC, MMDEBSTRAP, DEBIAN_KEYRING, SUBORDINATE_IDS, VIRTUAL_TIME)
 
 _WITHOUT_LABS = {
     _CI: "scenarios are only predicted (mcast predict)",

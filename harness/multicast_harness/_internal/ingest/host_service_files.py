@@ -9,8 +9,7 @@ from ..site.host_settings.sysctl_files import has_sysctls, only_tunes, tree_of
 from ..site.scripts.startup_lines import is_sysctl_file
 from .address_references import address_references, setting_files
 from .bundles import Inputs, Member
-from .bundles.service_files import all_files
-from .bundles.service_files import etc_path as etc_path  # noqa: PLC0414
+from .bundles.service_files import all_files, etc_path
 from .service_inputs import read_text
 
 DNS_PORT, NTP_PORT = 53, 123

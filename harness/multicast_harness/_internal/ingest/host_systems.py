@@ -12,9 +12,8 @@ from ..site.names import match_device_name
 from ..site.scripts.startup_lines import SYSCTL_CONF, SYSCTL_LINK
 from ..site_options import NO_FENCING
 from .bundles import Member
-from .bundles.service_files import all_files
+from .bundles.service_files import all_files, etc_path
 from .draft.fencing import StackSign, guess_fencing, identify_stack
-from .host_service_files import etc_path
 from .load import Site
 from .service_inputs import read_text
 

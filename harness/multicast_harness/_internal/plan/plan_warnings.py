@@ -16,12 +16,13 @@ from ..net.protocols.dialect import Dialect
 from ..scenario.loader import LoadedVariant
 from ..scenario.model import Scenario
 from ..scenario.profiles import DataPlane, renamed
-from ..scenario.sections.expectations import Bounds, Deliver, Load, Loss, LossResult, Reports, Window
+from ..scenario.sections.expectations import Bounds, Deliver, Load, Loss, LossResult, Reports
 from ..scenario.sections.network import Network
 from ..scenario.sections.queriers import QuerierTimes
 from ..scenario.sections.switches import SnoopingSettings, SwitchSettings
 from ..scenario.sections.tools import CorosyncUse
 from ..scenario.sections.traffic import version_of
+from ..scenario.sections.window import Window
 from ..scenario.source.duration import text as seconds
 from .relevance import depends_on_multicast
 from .resolve.device_names import chassis_of, domain_name

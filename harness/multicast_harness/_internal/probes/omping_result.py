@@ -10,8 +10,9 @@ from typing import Any
 from ..diagnosis import conclusion
 from ..diagnosis.tally import SequenceTracker
 from ..facts import PeerSilent, ProbeFigures
+from ..net.protocols.probes.cast import AnswerCast
 from ..net.protocols.probes.omping_config import OmpingConfig, Peer, TransportMethod
-from ..net.protocols.probes.program import AnswerCast, AnswerReceived, Event, PeerStatistics, RequestSent
+from ..net.protocols.probes.program import AnswerReceived, Event, PeerStatistics, RequestSent
 from ..net.wire.membership import Address
 from .json_statistics import as_json
 

@@ -17,10 +17,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from ..scenario.file_names import SUFFIX as SUFFIX
 from ..scenario.file_names import SUFFIXES, YAML_SUFFIXES
 from ..testing.lab_hooks import LAB_HOOKS, Opener
-from .shard_key import PART_KEY as PART_KEY
 from .shared import (
     ASSUMPTIONS,
     BACKEND_SETTING,

@@ -15,9 +15,10 @@ import pytest
 from ..changes.advice import declared_advice
 from ..engine.runner.outcome import Outcome
 from ..errors import HostError
-from ..reporting.html import target
+from ..output import check_output, write_output
 from ..reporting.html.grid import result_of
 from ..reporting.html.report import Run, report
+from ..reporting.html.target import PAGE
 from ..reporting.results import Result, load_test_result
 from . import lab_results
 from .items import ScenarioItem
@@ -36,7 +37,7 @@ class HtmlReportPlugin:
         Raises UsageError if the path refers to a file that must not be overwritten.
         """
         try:
-            target.check(file, option="--harness-html")
+            check_output(file, PAGE, option="--harness-html")
         except HostError as error:
             raise pytest.UsageError(f"--harness-html: {error}") from None
         self._file = file
@@ -100,7 +101,7 @@ class HtmlReportPlugin:
             return
         try:
             page = report(tuple(self._runs.values()), None, declared_advice)
-            target.write(page, self._file, option="--harness-html")
+            write_output(self._file, page, PAGE, option="--harness-html")
             self._summary = f"report: {self._file}"
         except HostError as error:
             self._summary = f"the report was not written: {error}"

@@ -27,8 +27,9 @@ from ..engine.runner import backends
 from ..engine.runner.captures import parse_port, resolve_ports
 from ..engine.runner.outcome import Outcome
 from ..engine.runner.paths import relative_path
+from ..engine.runner.request import RunRequest
 from ..engine.runner.sensitivity import alternatives_limit
-from ..engine.runner.session import RunRequest, order_backends
+from ..engine.runner.session import order_backends
 from ..errors import ArgumentError, ExitCode, HarnessError, LabError, ScenarioError
 from ..plan.build import build_variants
 from ..plan.types.model import Plan

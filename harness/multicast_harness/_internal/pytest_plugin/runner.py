@@ -17,7 +17,7 @@ from ..engine.runner.events import Event, PhaseEntered
 from ..engine.runner.folder import DEFAULT_PARENT
 from ..engine.runner.load import slot_count
 from ..engine.runner.outcome import Outcome
-from ..engine.runner.session import RunRequest
+from ..engine.runner.request import RunRequest
 from .progress import show_progress
 from .shard_key import PART_KEY
 

@@ -24,7 +24,8 @@ from .injection import Injections
 from .lasting.completion import with_file_changes
 from .matching import in_replica
 from .omissions import relevant_omissions
-from .site_replica import SOURCE, FindApplication, NoReplicaError, SiteReplica, build_replica
+from .plans import SOURCE
+from .site_replica import FindApplication, NoReplicaError, SiteReplica, build_replica
 from .testable_rules import assume_worst_cases
 from .trial_lab import StalledError, TrialLab
 from .trials import Trials

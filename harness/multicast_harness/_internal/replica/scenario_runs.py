@@ -19,7 +19,7 @@ from ..engine.runner.request import RunRequest
 from ..engine.runner.retry import describe_disturbance
 from ..errors import HostError, LabError
 from .budget import Budget
-from .site_replica import plan_of
+from .plans import plan_of
 from .trial_lab import StalledError
 
 

@@ -20,10 +20,7 @@ from .kernel_state.model import HostChange, HostState, LineEdit, RestoreStep, Su
 from .kernel_state.stand_ins import stand_in_server
 from .lab_corosync import LabCorosync
 from .network import ReplicaNetwork
-from .plans import DEFAULT_MEMBERSHIP_S as DEFAULT_MEMBERSHIP_S  # noqa: PLC0414  re-exported
-from .plans import SOURCE as SOURCE  # noqa: PLC0414  re-exported
-from .plans import plan_of as plan_of  # noqa: PLC0414  re-exported
-from .plans import plan_of_network, switch_timers_s
+from .plans import DEFAULT_MEMBERSHIP_S, SOURCE, plan_of_network, switch_timers_s
 from .spare_adapters import with_spare_adapters
 from .switch_suspects import apply_candidate, switch_suspects
 

@@ -20,7 +20,8 @@ from ..ingest.site_network.builder import SiteNetwork, build_network
 from ..ingest.site_network.hosts import Bundling
 from ..ingest.site_network.wiring import Card
 from ..ingest.valid_draft import valid_draft, with_profiles
-from ..scenario.loader import BASE, LoadedVariant, load
+from ..scenario.loader import LoadedVariant, load
+from ..scenario.variant_merging import BASE
 from ..site.devices import STANDARD_MTU
 from ..testing.scenario_data import dump_scenario, scenario_sections
 from .cabling import Endpoint, ReplicaCabling

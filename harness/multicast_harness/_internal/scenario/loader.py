@@ -16,7 +16,6 @@ from pydantic import ValidationError
 from ..errors import Problem, ScenarioError
 from . import topology, validation_errors
 from .error_recovery import NO_NETWORK, ValidationGaps, find_validation_gaps, salvage
-from .file_names import SUFFIX as SUFFIX  # noqa: PLC0414  re-exported
 from .file_names import find_in_folder
 from .flow_style import flow
 from .linux_states import expand_linux_states
@@ -37,7 +36,6 @@ from .source import (
     read,
     to_data,
 )
-from .variant_merging import BASE as BASE  # noqa: PLC0414  re-exported
 from .variant_merging import merge_variants, without_keys
 from .vlans import with_vlans_as_mappings
 

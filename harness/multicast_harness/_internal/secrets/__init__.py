@@ -15,8 +15,6 @@ from .lines import redact, redact_command, redact_lines
 from .outputs import has_hidden_payload, redact_links, redact_log, redact_output, redact_rules
 from .settings import redact_settings
 
-scrub_configuration = redact_settings
-
 __all__ = [
     "FILE_FORMATS",
     "HIDDEN",

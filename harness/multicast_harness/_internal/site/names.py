@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
 
 from ..secrets import redact
-from ..text import join_names as join_names  # noqa: PLC0414  re-exported
 from .devices import Device, Port
 
 _NOT_IN_NAMES = re.compile(r"[^A-Za-z0-9.-]+")

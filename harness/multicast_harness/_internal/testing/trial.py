@@ -16,8 +16,9 @@ from ..engine.runner.predict import Prediction, predict
 from ..errors import HarnessError
 from ..plan.types.fencing import FencingKind, FencingPolicy
 from ..plan.types.model import Plan
-from ..scenario.loader import BASE, LoadedVariant, load, revise_variant
+from ..scenario.loader import LoadedVariant, load, revise_variant
 from ..scenario.source import Data, Mapping, parse, put
+from ..scenario.variant_merging import BASE
 
 Edit = tuple[tuple[str | int, ...], Data]
 """A location in a scenario and its new value. None removes the key."""

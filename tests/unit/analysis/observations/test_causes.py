@@ -4,7 +4,6 @@ import json
 
 import pytest
 from multicast_harness._internal.analysis.observations.causes import (
-    after_colon,
     format_cause,
     in_brackets,
     parse_cause,
@@ -142,7 +141,7 @@ def test_a_stored_cause_is_displayed_in_the_current_wording():
     displayed = "the group table overflowed, which disabled snooping"
 
     assert format_cause(cause) == displayed
-    assert (after_colon(cause), in_brackets(cause)) == (f": {displayed}", f" ({displayed})")
+    assert in_brackets(cause) == f" ({displayed})"
 
 
 @pytest.mark.parametrize(("text", "cause"), FORMAT_1.items())
@@ -161,9 +160,9 @@ def test_format_1_samples_cover_every_cause_kind():
 
 def test_native_switch_cause_has_no_text():
     down = TableChangeCause(kind=CauseKind.PORT_DOWN, port="p2")
-    assert (after_colon(down), in_brackets(down)) == (": port p2 down", " (port p2 down)")
+    assert in_brackets(down) == " (port p2 down)"
     for silent in (NO_CAUSE, *(TableChangeCause(kind=kind) for kind in UNEXPLAINED)):
-        assert (after_colon(silent), in_brackets(silent)) == ("", "")
+        assert in_brackets(silent) == ""
 
 
 @pytest.mark.parametrize("text", ["report from nobody", "port p2 melted", "aged out", "left"])

@@ -87,7 +87,7 @@ def test_fix_for_one_vlan_that_harms_another_is_reported(folders):
     assert "worse: printer-left -> printer-right" in printers
     restricted = run("--vlan", "44", old, new)
     assert restricted.return_value is ExitCode.PASSED
-    assert "Changed, but excluded by --vlan: VLAN 10." in restricted.stdout
+    assert "Changed, but excluded by --only-vlan: VLAN 10." in restricted.stdout
 
 
 def test_moving_node_port_out_of_vlan_is_a_regression(folders):

@@ -11,9 +11,8 @@ from multicast_harness._internal.changes.needs.delivery_check import (
     explain_losses,
     measure_delivery,
     one_hour_scenario,
-    predict_delivery,
+    restarts,
 )
-from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.predict import predict
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.draft.model import Draft, DraftLink, DraftNode, DraftSwitch
@@ -54,15 +53,16 @@ def test_loss_breaks_a_cluster(lasts_s, last_at_s, breaks):
 
 
 def test_each_draft_runs_undisturbed_and_with_a_restart_of_each_switch():
-    results = list(predict_delivery([network("a"), network("b", "c")], Batch(jobs=1)))
-    assert [result.restarted for result in results] == ["", "a", "", "b", "c"]
+    draft = network("a", "b")
+    assert restarts(draft) == ("", "a", "b")
+    results = [measure_delivery(predict(build(one_hour_scenario(draft, name)))) for name in restarts(draft)]
     assert all(set(result.pairs) == BOTH_DIRECTIONS and not result.losses for result in results)
-    assert [len(result.snooping) for result in results] == [1, 1, 2, 2, 2]
+    assert [len(result.snooping) for result in results] == [2, 2, 2]
 
 
 def test_invalid_draft_raises_its_error():
     with pytest.raises(HarnessError):
-        next(predict_delivery([network("a", profile="no-such-switch")]))
+        build(one_hour_scenario(network("a", profile="no-such-switch")))
 
 
 @pytest.mark.parametrize(

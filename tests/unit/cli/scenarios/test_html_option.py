@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from multicast_harness._internal.errors import ExitCode
 
 
@@ -16,9 +17,10 @@ def test_page_lists_every_executed_scenario(scenario, mcast, tmp_path):
     assert "iptables is not installed" in page
 
 
-def test_existing_non_report_file_is_rejected_before_running(scenario, mcast, tmp_path):
+@pytest.mark.parametrize("option", ["--html", "--junit"])
+def test_existing_non_report_file_is_rejected_before_running(scenario, mcast, tmp_path, option):
     (tmp_path / "notes.html").write_text("mine", encoding="utf-8")
-    result = mcast("run", str(scenario("one", "fine")), "--backend", "fake", "--html", "notes.html")
-    assert result.code is ExitCode.HOST_CANNOT
-    assert "already exists and is not a report" in result.err
+    result = mcast("run", str(scenario("one", "fine")), "--backend", "fake", option, "notes.html")
+    assert result.code is ExitCode.BAD_INPUT
+    assert "already exists and is not a " in result.err
     assert not (tmp_path / ".harness").exists()

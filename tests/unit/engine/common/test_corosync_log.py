@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.analysis.observations.model import HostDisturbance
+from multicast_harness._internal.engine.common.corosync_config import configuration
 from multicast_harness._internal.engine.common.corosync_log import (
     CorosyncLines,
     LinkLogged,
     MtuLogged,
     RingLogged,
     StartFailed,
-    configuration,
 )
 from multicast_harness._internal.engine.common.probe_programs import programs_of
 from multicast_harness._internal.engine.common.probe_records import ToolRecords

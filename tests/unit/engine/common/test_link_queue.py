@@ -8,7 +8,7 @@ from random import Random
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from multicast_harness._internal.engine.common.link_queue import LinkQueue, applies_to_frame, traits_of
+from multicast_harness._internal.engine.common.link_queue import LinkQueue, applies_to_traits, traits_of
 from multicast_harness._internal.plan.types.impairment import FrameKind, Impairment
 
 ETHERNET = "{to}020000000001{type}"
@@ -61,8 +61,8 @@ def test_frame_types_and_size_are_parsed(frame: bytes, kinds: set[str], size: in
 
 def test_size_threshold_applies_to_packet_size_and_is_exclusive() -> None:
     at_128 = Impairment(delay_s=1, larger_than=128)
-    assert not applies_to_frame(at_128, ipv4(size=128, padding=20))
-    assert applies_to_frame(at_128, ipv4(size=129))
+    assert not applies_to_traits(at_128, traits_of(ipv4(size=128, padding=20)))
+    assert applies_to_traits(at_128, traits_of(ipv4(size=129)))
 
 
 # --- when -------------------------------------------------------------------------------------------------

@@ -13,8 +13,8 @@ from multicast_harness._internal.analysis.observations.model import (
 )
 from multicast_harness._internal.engine.common.probe_records import ToolRecords, names_by_address
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     JoinRequest,
     LeaveRequest,

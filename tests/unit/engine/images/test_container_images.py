@@ -77,11 +77,11 @@ def test_layout_with_two_images_is_rejected() -> None:
 
 
 @pytest.mark.slow
-def test_image_that_an_earlier_release_cached_is_prepared_again() -> None:
+def test_image_with_an_incomplete_cache_record_is_prepared_again() -> None:
     write_archive(Path("app.tar"), LAYERS, CONFIG)
     record = prepare("archive:app.tar").root.with_name("image.json")
     stored = json.loads(record.read_text())
-    del stored["entry_point"], stored["is_outdated"]
+    del stored["entry_point"]
     record.write_text(json.dumps(stored))
     assert prepare("archive:app.tar").entry_point == ("/app",)
 

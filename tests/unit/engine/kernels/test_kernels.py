@@ -51,18 +51,14 @@ def test_newest_kernel_is_selected_and_listed_first(capsys):
     ]
 
 
-def test_kernel_of_previous_release_is_used_until_a_current_kernel_exists():
-    previous = add("6.12.1", cache.PREVIOUS_MARK)
-    assert cache.find() == previous
-    current = add("6.1.9")
-    assert (cache.find(), cache.find("6.12")) == (current, previous)
-
-
-def test_new_feature_rejects_only_kernel_of_previous_release():
-    cache.require_current(f"6.1.9{cache.MARK}", "init")
-    with pytest.raises(HostError) as caught:
-        cache.require_current(f"6.1.9{cache.PREVIOUS_MARK}", "init")
-    assert cache.BUILD in caught.value.cure
+def test_kernel_of_another_release_is_rejected_by_version_and_by_path():
+    other = add("6.12.1", "-mcast8")
+    other.write_text("#!/bin/sh\necho 6.12.1-mcast8\n", encoding="ascii")
+    other.chmod(0o755)
+    for wanted in ("", "6.12", str(other)):
+        with pytest.raises(HostError, match=r"6\.12\.1-mcast8") as caught:
+            cache.release(cache.find(wanted))
+        assert cache.BUILD in caught.value.cure
 
 
 def test_missing_kernel_error_includes_hint(capsys):

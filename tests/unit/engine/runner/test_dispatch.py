@@ -10,7 +10,7 @@ import pytest
 from multicast_harness._internal.analysis.observations.model import Arrived
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.dispatch import Runs, observe
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.types.model import Plan
 

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 from multicast_harness._internal.engine.runner.folder import claim, name_of
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.session import run_plan
 from multicast_harness._internal.engine.runner.stored_runs import folders as run_folders
 from multicast_harness._internal.engine.runner.stored_runs import load
 from multicast_harness._internal.errors import HostError

@@ -13,7 +13,8 @@ from types import SimpleNamespace
 import pytest
 from multicast_harness._internal.analysis.observations import record
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.session import run_plan
 from multicast_harness._internal.errors import ExitCode, HostError
 from multicast_harness._internal.plan.types.model import Plan
 

@@ -1,36 +1,11 @@
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from multicast_harness._internal.engine.runner import load
 from multicast_harness._internal.plan.types.model import Plan
-
-
-def test_cpu_share_is_measured_since_last_mark(tmp_path: Path) -> None:
-    stat = tmp_path / "stat"
-    stat.write_text("cpu  100 0 100 800 0 0 0 0 0 0\n", encoding="ascii")
-    cpu = load.CpuLoad(stat)
-    assert cpu.share() is None
-
-    stat.write_text("cpu  130 0 120 850 0 0 0 0 0 0\n", encoding="ascii")
-    deadline_s = time.monotonic() + 5.0
-    while (share := cpu.share()) is None:
-        assert time.monotonic() < deadline_s, "the window never became long enough"
-
-    assert share == 0.5
-
-
-def test_missing_proc_stat_is_treated_as_idle(tmp_path: Path) -> None:
-    cpu = load.CpuLoad(tmp_path / "missing")
-    deadline_s = time.monotonic() + 5.0
-    while (share := cpu.share()) is None:
-        assert time.monotonic() < deadline_s, "the window never became long enough"
-
-    assert share == 0.0
 
 
 def test_delivery_rate_scales_with_senders_receivers_and_speed(make_plan: Callable[..., Plan]) -> None:

@@ -23,7 +23,7 @@ from multicast_harness._internal.engine.runner.events import (
 )
 from multicast_harness._internal.engine.runner.pace import Pace
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode, HostError, LabError, ScenarioError
 from multicast_harness._internal.net.sockets.system_calls import pidfd_open
 from multicast_harness._internal.plan.types.model import Plan

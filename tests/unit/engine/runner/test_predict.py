@@ -9,7 +9,8 @@ from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.analysis.verdicts.judge import Status
 from multicast_harness._internal.engine.runner.events import Event, PhaseEntered
 from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.session import run_plan
 from multicast_harness._internal.errors import ExitCode, LabError, ScenarioError
 from multicast_harness._internal.plan.types.model import Plan
 

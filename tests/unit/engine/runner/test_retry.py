@@ -15,8 +15,9 @@ from multicast_harness._internal.engine.runner.events import Event, Queued
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.predict import predict
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.engine.runner.retry import is_final, plan_retry
-from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.session import run_plan
 from multicast_harness._internal.errors import LabError
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.types.model import Plan

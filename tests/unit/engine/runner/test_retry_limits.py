@@ -23,7 +23,7 @@ from multicast_harness._internal.engine.runner import backends, stored_runs
 from multicast_harness._internal.engine.runner import pool as pool_module
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode, LabError
 from multicast_harness._internal.plan.build import build_all
 

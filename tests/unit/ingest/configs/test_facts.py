@@ -3,8 +3,6 @@
 import pytest
 from multicast_harness._internal.diagnosis import diagnose
 from multicast_harness._internal.facts import Snooping
-from multicast_harness._internal.ingest.configs.facts import with_configuration
-from multicast_harness._internal.ingest.configs.read import read as read_configuration
 from multicast_harness._internal.ingest.outputs.read import read
 
 CONFIGURATION = """hostname access-1
@@ -21,10 +19,6 @@ end
 """
 
 
-def read_both(text):
-    return with_configuration(read(text, "a.cfg"), read_configuration(text, "a.cfg"))
-
-
 @pytest.mark.parametrize(
     ("extra", "on", "querier"),
     [
@@ -34,7 +28,7 @@ def read_both(text):
     ],
 )
 def test_snooping_and_querier_of_a_vlan(extra, on, querier):
-    reading = read_both(CONFIGURATION.format(extra=extra))
+    reading = read(CONFIGURATION.format(extra=extra))
     assert [section.name for section in reading.sections] == ["configuration (Cisco IOS or IOS-XE)"]
     assert [
         (one.where, one.vlan, one.on, one.querier) for one in reading.facts if isinstance(one, Snooping)
@@ -43,19 +37,19 @@ def test_snooping_and_querier_of_a_vlan(extra, on, querier):
 
 def test_command_output_next_to_configuration_is_preserved():
     output = "n2 : multicast, xmt/rcv/%loss = 600/264/56%, min/avg/max/std-dev = 0.047/0.074/0.105/0.029\n"
-    reading = read_both(CONFIGURATION.format(extra="!") + "\n" + output)
+    reading = read(CONFIGURATION.format(extra="!") + "\n" + output)
     assert len(reading.sections) == 2
 
 
 def test_short_fragment_is_not_treated_as_configuration():
     text = "interface GigabitEthernet1/0/1\n switchport access vlan 100\n"
-    assert read_both(text) == read(text, "a.cfg")
+    assert not read(text).facts
 
 
 def test_switch_without_querier_is_a_possible_cause():
-    (cause,) = diagnose(read_both(CONFIGURATION.format(extra="!")).facts)
+    (cause,) = diagnose(read(CONFIGURATION.format(extra="!")).facts)
     assert cause.kind.key == "snooping-without-querier"
-    assert diagnose(read_both(CONFIGURATION.format(extra="ip igmp snooping querier")).facts) == ()
+    assert diagnose(read(CONFIGURATION.format(extra="ip igmp snooping querier")).facts) == ()
 
 
 TRUNK = """hostname {here}
@@ -80,6 +74,6 @@ b1 : response message never received
 def test_trunk_missing_vlan_used_at_both_ends_is_a_cause(allowed, lacks):
     one = TRUNK.format(here="east", node="a1", there="west", allowed=allowed)
     other = TRUNK.format(here="west", node="b1", there="east", allowed="10,44")
-    configured = (*read_both(one).facts, *read_both(other).facts)
+    configured = (*read(one).facts, *read(other).facts)
     assert (diagnose((*configured, *read(SILENT).facts))[0].key == "trunk-lacks-vlan") is lacks
     assert "trunk-lacks-vlan" not in [cause.key for cause in diagnose(configured)], "nothing was lost"

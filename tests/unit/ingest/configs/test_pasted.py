@@ -3,7 +3,6 @@
 from pathlib import Path
 
 import pytest
-from multicast_harness._internal.diagnosis.formatting import describe_fact
 from multicast_harness._internal.facts import (
     Family,
     HostAddress,
@@ -110,9 +109,9 @@ def test_a_fragment_does_not_show_that_the_querier_is_off():
 @pytest.mark.parametrize("path", sorted(GOLDEN.glob("*/in.*")), ids=lambda path: path.parent.name)
 def test_read_finds_the_facts_of_every_configuration_that_import_parses(path):
     text = path.read_text(encoding="utf-8")
-    found = {describe_fact(fact).partition(", local querier")[0] for fact in read(text).facts}
+    found = {fact.describe().partition(", local querier")[0] for fact in read(text).facts}
     assert {
-        describe_fact(fact).partition(", local querier")[0]
+        fact.describe().partition(", local querier")[0]
         for fact in facts(read_configuration(text))
         if not isinstance(fact, PortTable)
     } <= found

@@ -4,7 +4,6 @@ import re
 
 import pytest
 from multicast_harness._internal.diagnosis import diagnose
-from multicast_harness._internal.diagnosis.formatting import describe_fact
 from multicast_harness._internal.diagnosis.review.summary import review
 from multicast_harness._internal.ingest.outputs.read import read
 
@@ -111,7 +110,7 @@ def evaluate(*texts):
 )
 def test_failed_port_channel_is_described_and_reported(text, expected):
     for variant in (text, re.sub(r"(?m)^ +", "", text), re.sub(r"(?m)^", "    ", text)):
-        assert [describe_fact(fact) for fact in read(variant).facts] == expected
+        assert [fact.describe() for fact in read(variant).facts] == expected
     assert any(evaluate(text))
 
 

@@ -8,7 +8,8 @@ from multicast_harness._internal.facts.gaps import GapKind
 from multicast_harness._internal.ingest.outputs.read import read
 from multicast_harness._internal.net.protocols.firewall.outcomes import outcome
 from multicast_harness._internal.net.protocols.firewall.packet import Packet
-from multicast_harness._internal.net.protocols.firewall.pasted import nft_ruleset
+from multicast_harness._internal.net.protocols.firewall.pasted import nft_tables
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 
 DATAGRAM = Packet(
     protocol=17,
@@ -44,7 +45,7 @@ def table(rule, elements="", name="inet host"):
     ],
 )
 def test_verdict_maps_and_conntrack_matches_decide_the_outcome(rule, elements, passes):
-    assert outcome(nft_ruleset(table(rule, elements)), DATAGRAM).passes is passes
+    assert outcome(Ruleset(nft_tables(table(rule, elements))), DATAGRAM).passes is passes
 
 
 @pytest.mark.parametrize(("port", "is_reported"), [("tap100i0", False), ("eno1", True)])

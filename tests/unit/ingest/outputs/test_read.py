@@ -21,7 +21,7 @@ from multicast_harness._internal.facts import (
 from multicast_harness._internal.ingest.outputs.base.output_format import build_prefilter, parse_duration_s
 from multicast_harness._internal.ingest.outputs.base.text import Prompt, parse_heading, parse_prompt
 from multicast_harness._internal.ingest.outputs.read import FORMATS, read, resolve_omping_hosts
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 
 SAMPLES = sorted(
     path for path in (Path(__file__).parent / "samples").iterdir() if path.suffix in {".txt", ".json"}

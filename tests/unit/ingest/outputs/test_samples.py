@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.diagnosis import diagnose, verdict
-from multicast_harness._internal.diagnosis.formatting import describe_fact
 from multicast_harness._internal.facts import HostAddress, NoQuerier, RouterPorts
 from multicast_harness._internal.ingest.outputs.read import read
 
@@ -25,7 +24,7 @@ def describe_sample(text):
         for section in reading.sections
     )
     for fact in reading.facts:
-        yield f"  {fact.at.line}: {fact.where}: {describe_fact(fact)}"
+        yield f"  {fact.at.line}: {fact.where}: {fact.describe()}"
     yield from (f"  ?? {line.number}: {line.text}" for line in reading.unknown)
     causes = diagnose(reading.facts)
     yield f"  => {verdict(reading.facts, causes)}"
@@ -44,7 +43,7 @@ def test_all_samples_match_golden_file():
 
 
 def facts_of(text):
-    return [(type(fact).__name__, fact.where, describe_fact(fact)) for fact in read(text).facts]
+    return [(type(fact).__name__, fact.where, fact.describe()) for fact in read(text).facts]
 
 
 @pytest.mark.parametrize("path", SAMPLES, ids=lambda path: path.name)
@@ -102,7 +101,7 @@ def nothing_there(text):
     missing = [
         one for one in facts if isinstance(one, NoQuerier) or (isinstance(one, RouterPorts) and not one.ports)
     ]
-    return {(one.where, describe_fact(one)) for one in missing}
+    return {(one.where, one.describe()) for one in missing}
 
 
 @pytest.mark.parametrize("how", WEAR)
@@ -141,7 +140,7 @@ def test_all_samples_in_one_text_give_the_facts_of_each():
     apart = [fact for text in texts for fact in read(text).facts]
     # That the one who asks is "somewhere" is said by the prompts alone.
     one, other = (
-        [describe_fact(fact) for fact in facts if not isinstance(fact, HostAddress)]
+        [fact.describe() for fact in facts if not isinstance(fact, HostAddress)]
         for facts in (together.facts, apart)
     )
     assert one == other

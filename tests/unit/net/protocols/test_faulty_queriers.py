@@ -103,4 +103,4 @@ def test_queries_have_router_alert_by_default(has_alert: bool):
 def test_router_alert_check_drops_queries_without_it():
     bench = Bench(checks=(HeaderCheck.ROUTER_ALERT,))
     assert bench.hear("p4", membership.Query(), LOWER, router_alert=False) == []
-    assert bench.switch.router_ports() == () and bench.switch.rejected == 1
+    assert bench.switch.router_ports() == ()

@@ -227,7 +227,7 @@ def test_a_querier_without_a_link_local_address_is_silent(address):
 def test_a_query_from_a_global_address_is_dropped():
     bench = Bench(dialect=Dialect.MLD)
     assert bench.query("p4", GLOBAL, version=1) == []
-    assert bench.switch.rejected == 1 and bench.switch.router_ports() == ()
+    assert bench.switch.router_ports() == ()
     router = Querier(mld_querier(), ports=("eth0",))
     router.start(0.0)
     frame = Dialect.MLD.frame(Query(version=1), source_mac=HOST_MAC, source=IPv6Address("2001:db8::1"))

@@ -407,41 +407,31 @@ def test_ignored_and_retained_memberships(settings, given, when, expected):
 
 ONE_GROUP, ONE_PER_PORT = {"most_groups": 1}, {"most_groups_per_port": 1}
 ALL_TO_PORT = {"above_most_groups": GroupLimit.ALL_TO_PORT}
+STOPS_SNOOPING = ONE_GROUP | {"above_most_groups": GroupLimit.SNOOPING_OFF}
+"""The switch clears its table as soon as a report needs a second group."""
 
 
 @pytest.mark.parametrize(
-    ("settings", "step", "members", "rejected"),
+    ("settings", "step", "members"),
     [
-        row("a second group exceeds the limit", ONE_GROUP, join("p2"), 1, 1),
-        row("a second port of a group does not", ONE_GROUP, join("p2", OTHER_GROUP), 2, 0),
-        row("there is room for a second group", {"most_groups": 2}, join("p1"), 2, 0),
-        row("a port exceeds its limit", ONE_PER_PORT, join("p1"), 1, 1),
-        row("another port has its own limit", ONE_PER_PORT, join("p2"), 2, 0),
-        row("a port above its limit receives all groups", ONE_PER_PORT | ALL_TO_PORT, join("p1"), 2, 0),
-        row("the limit of the switch still applies", ONE_GROUP | ALL_TO_PORT, join("p1"), 1, 1),
-        row("ALLOW needs an entry", TRACKING | ONE_GROUP, v3("p1", "ALLOW a"), 1, 1),
-        row("IS_EX with sources needs an entry", TRACKING | ONE_GROUP, v3("p1", "IS_EX a"), 1, 1),
-        row("BLOCK needs no entry", TRACKING | ONE_GROUP, v3("p1", "BLOCK a"), 1, 0),
-        row("empty TO_IN needs no entry", TRACKING | ONE_GROUP, v3("p1", "TO_IN"), 1, 0),
-        row(
-            "an entry can gain a source",
-            TRACKING | ONE_PER_PORT,
-            v3("p1", "ALLOW a", group=OTHER_GROUP),
-            1,
-            0,
-        ),
-        row(
-            "an overflow ends the report",
-            ONE_GROUP | {"above_most_groups": GroupLimit.SNOOPING_OFF},
-            v3("p1", "IS_EX", "IS_EX"),
-            0,
-            1,
-        ),
+        row("a second group exceeds the limit", ONE_GROUP, join("p2"), 1),
+        row("a second port of a group does not", ONE_GROUP, join("p2", OTHER_GROUP), 2),
+        row("there is room for a second group", {"most_groups": 2}, join("p1"), 2),
+        row("a port exceeds its limit", ONE_PER_PORT, join("p1"), 1),
+        row("another port has its own limit", ONE_PER_PORT, join("p2"), 2),
+        row("a port above its limit receives all groups", ONE_PER_PORT | ALL_TO_PORT, join("p1"), 2),
+        row("the limit of the switch still applies", ONE_GROUP | ALL_TO_PORT, join("p1"), 1),
+        row("ALLOW needs an entry", TRACKING | STOPS_SNOOPING, v3("p1", "ALLOW a"), 0),
+        row("IS_EX with sources needs an entry", TRACKING | STOPS_SNOOPING, v3("p1", "IS_EX a"), 0),
+        row("BLOCK needs no entry", TRACKING | STOPS_SNOOPING, v3("p1", "BLOCK a"), 1),
+        row("empty TO_IN needs no entry", TRACKING | STOPS_SNOOPING, v3("p1", "TO_IN"), 1),
+        row("an entry can gain a source", TRACKING | ONE_PER_PORT, v3("p1", "ALLOW a", group=OTHER_GROUP), 1),
+        row("an overflow ends the report", STOPS_SNOOPING, v3("p1", "IS_EX", "IS_EX"), 0),
     ],
 )
-def test_group_limit_with_one_existing_member(settings, step, members, rejected):
+def test_group_limit_with_one_existing_member(settings, step, members):
     bench = play(Bench(**settings), [join("p1", OTHER_GROUP), step])
-    assert (len(bench.members()), bench.switch.over_limit) == (members, rejected)
+    assert len(bench.members()) == members
 
 
 @pytest.mark.parametrize(

@@ -306,13 +306,13 @@ def test_unknown_igmp_is_flooded():
     assert effects == [Send(port=port, frame=bytes(frame)) for port in ("p2", "p3", "p4")]
 
 
-def test_damaged_igmp_is_dropped_and_counted():
+def test_damaged_igmp_is_dropped():
     """RFC 4541 section 2.1.1 (5)."""
     bench = Bench()
     frame = bytearray(igmp.igmp_frame(membership.Query(), source_mac=HOST_MAC, source=ROUTER))
     frame[-1] ^= 1
     assert bench.switch.receive("p1", bytes(frame), 0.0) == []
-    assert bench.switch.malformed == 1 and bench.switch.router_ports() == ()
+    assert bench.switch.router_ports() == ()
 
 
 # Its own querier

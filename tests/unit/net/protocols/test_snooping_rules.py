@@ -136,15 +136,14 @@ def test_igmpv3_records_disable_report_suppression_for_group():
     ("check", "wrong"),
     [(HeaderCheck.ROUTER_ALERT, {"router_alert": False}), (HeaderCheck.HOPS, {"hops": 2})],
 )
-def test_a_frame_that_fails_a_check_is_dropped_and_counted(check, wrong):
+def test_a_frame_that_fails_a_check_is_dropped(check, wrong):
     """RFC 9776 section 4 asks senders for a TTL of 1 and Router Alert."""
     bench = Bench(checks=(check,))
     report, query = membership.Report(version=2, group=GROUP), membership.Query()
     assert bench.hear("p1", report, **wrong) == [] and bench.hear("p4", query, ROUTER, **wrong) == []
-    assert (bench.switch.rejected, bench.switch.malformed) == (2, 0)
     assert bench.members() == [] and bench.switch.router_ports() == ()
     bench.hear("p1", report)
-    assert len(bench.members()) == 1 and bench.switch.rejected == 2
+    assert len(bench.members()) == 1
     lenient = Bench()
     lenient.hear("p1", report, **wrong)
     assert len(lenient.members()) == 1
@@ -160,7 +159,6 @@ def test_traffic_class_check_applies_only_to_igmpv3_reports():
     """RFC 9776 section 4: 0xC0; older hosts have never heard of it."""
     bench = Bench(checks=(HeaderCheck.TRAFFIC_CLASS,))
     assert bench.switch.receive("p1", with_tos(record(RecordType.IS_EX), 0), 0.0) == []
-    assert bench.switch.rejected == 1
     bench.switch.receive("p1", with_tos(membership.Report(version=2, group=OTHER_GROUP), 0), 0.0)
     bench.switch.receive("p1", with_tos(record(RecordType.IS_EX), 0xC0), 0.0)
     assert [group for group, _ in bench.switch.members()] == [GROUP, OTHER_GROUP]
@@ -171,10 +169,10 @@ def test_report_not_addressed_to_its_group_is_rejected():
     bench = Bench(checks=(HeaderCheck.DESTINATION,))
     report = membership.Report(version=2, group=GROUP)
     assert bench.hear("p1", report, destination=igmp.ALL_ROUTERS) == []
-    assert bench.switch.rejected == 1 and bench.members() == []
+    assert bench.members() == []
     bench.hear("p1", report)
     bench.switch.receive("p2", with_tos(record(RecordType.IS_EX), 0xC0), 0.0)
-    assert len(bench.members()) == 2 and bench.switch.rejected == 1
+    assert len(bench.members()) == 2
 
 
 # Limits of groups
@@ -186,7 +184,6 @@ def test_report_above_group_limit_is_rejected():
         bench.join("p1", group)
     refused = bench.join("p1", THIRD_GROUP)
     assert changes(refused) == [] and sent_to(refused) == ["p4"], "routers hear of it all the same"
-    assert bench.switch.over_limit == 1
     bench.join("p2", GROUP)
     assert len(bench.members()) == 3, "another port of a group that is known is no new group"
     bench.records("p1", RecordType.ALLOW, "10.0.0.1", group=THIRD_GROUP)
@@ -273,7 +270,7 @@ def test_records_after_table_overflow_are_ignored():
         record(RecordType.IS_EX, group=group).records[0] for group in (GROUP, OTHER_GROUP, THIRD_GROUP)
     )
     bench.hear("p1", membership.RecordReport(records=records))
-    assert bench.switch.over_limit == 1 and bench.members() == []
+    assert bench.members() == []
 
 
 # PIM hellos (RFC 7761 section 4.3)
@@ -335,7 +332,7 @@ def test_disabling_pim_learning_removes_learned_router_ports():
     assert [(change.port, change.present) for change in changes(effects)] == [("p2", False)]
 
 
-def test_a_damaged_hello_is_counted():
+def test_malformed_hello_is_dropped():
     bench = Bench(learn_router_from_pim=True)
     bench.hello("p2", 105)
     frame = bytearray(ethernet.HEADER.pack(b"\x01\x00\x5e\x00\x00\x0d", HOST_MAC, ethernet.ETHERTYPE_IPV4))
@@ -343,7 +340,7 @@ def test_a_damaged_hello_is_counted():
         source=ROUTER, destination=IPv4Address("224.0.0.13"), protocol=103, ttl=1, payload=b"\x20\0\0\0"
     )
     assert bench.switch.receive("p3", bytes(frame) + ipv4.encode(packet), 0.0) == []
-    assert bench.switch.malformed == 1 and bench.switch.router_ports() == ("p2",)
+    assert bench.switch.router_ports() == ("p2",)
 
 
 # Topology changes (RFC 4541 section 2.1.1 (4))

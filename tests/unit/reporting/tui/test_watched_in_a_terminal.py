@@ -6,7 +6,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from multicast_harness._internal.cli import cli
-from multicast_harness._internal.engine.runner.session import RunRequest, run_plan
+from multicast_harness._internal.engine.runner.request import RunRequest
+from multicast_harness._internal.engine.runner.session import run_plan
 from multicast_harness._internal.plan.build import build_all
 
 from support.processes.terminal import Terminal

@@ -11,7 +11,7 @@ from multicast_harness import check_change, rehearse
 from multicast_harness._internal.analysis.observations.model import HostDisturbance
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.rollouts.rehearsal.known_limits import load_assumptions
 
 pytestmark = pytest.mark.slow

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from multicast_harness import check_change, rehearse
 from multicast_harness._internal.changes.change_check.needs_check import CablingQuestion
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 
 from support.sites.generated_sites import Site, Uplink
 from support.sites.layouts import LAYOUTS

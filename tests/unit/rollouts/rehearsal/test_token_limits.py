@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.replica.kernel_state.daemon_files import COROSYNC
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.rollouts.rehearsal.multicast_timers import MulticastTimers
 from multicast_harness._internal.rollouts.rehearsal.network import RehearsalNetwork
 from multicast_harness._internal.rollouts.rehearsal.scenario import RehearsalScenario

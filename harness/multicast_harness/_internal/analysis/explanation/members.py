@@ -16,9 +16,10 @@ from multicast_harness._internal.net.protocols.snooping_config import SnoopingCo
 from multicast_harness._internal.plan.resolve.device_names import bond_name
 from multicast_harness._internal.plan.types.model import ActionKind, End
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from multicast_harness._internal.text import count
 from ..observations.causes import in_brackets
 from ..observations.model import Igmp, TableUpdate
-from ..observations.phrases import count, format_time
+from ..observations.phrases import format_time
 from . import rules
 from .bonds import find_last_failover
 from .filters import describe_port

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from multicast_harness._internal.plan.types.model import Cast, PlanStream
 from multicast_harness._internal.plan.types.routing import proxy_upstreams, stays_on_link
 from multicast_harness._internal.plan.workloads.probe_replies import unicast_stream_number
+from multicast_harness._internal.text import count
 from ..observations.membership import INTERFACE_CHANGED
-from ..observations.phrases import count, format_time, names
+from ..observations.phrases import format_time, names
 from .subject import TracedDatagram
 
 NO_ROUTE_TO_GROUP = "its socket relies on a default route, and it has none"

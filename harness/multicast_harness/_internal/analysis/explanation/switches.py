@@ -27,9 +27,10 @@ from multicast_harness._internal.net.wire.ethernet import multicast_mac
 from multicast_harness._internal.plan.types.model import PlanSwitch
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.source.duration import text as seconds
+from multicast_harness._internal.text import count
 from ..observations.causes import in_brackets
 from ..observations.model import TableUpdate
-from ..observations.phrases import count, format_time, names
+from ..observations.phrases import format_time, names
 from ..observations.switch_log import Tables, read_filter
 from . import rules
 from .members import trace_missing_member

@@ -80,14 +80,6 @@ def format_cause(cause: TableChangeCause) -> str:
     return fill_template(_DISPLAY_SENTENCES[cause.kind], cause)
 
 
-def after_colon(cause: TableChangeCause) -> str:
-    """Format the cause of a switch table change as a suffix, such as ``: port p2 down``.
-
-    Return an empty string if no reason for the change was recorded.
-    """
-    return f": {format_cause(cause)}" if _has_reason(cause) else ""
-
-
 def in_brackets(cause: TableChangeCause) -> str:
     """Format the cause of a switch table change in parentheses, such as `` (port p2 down)``.
 

@@ -6,7 +6,6 @@ Times are seconds of scenario time, shown with one to three decimal places.
 from __future__ import annotations
 
 from multicast_harness._internal.plan.types.fencing import ResetCause
-from multicast_harness._internal.text import count as count  # noqa: PLC0414  re-exported
 from .causes import format_cause, in_brackets
 from .model import Mode, NodeReset, TableUpdate
 

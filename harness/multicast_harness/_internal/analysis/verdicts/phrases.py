@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from multicast_harness._internal.plan.types.model import UNBOUNDED
-from multicast_harness._internal.text import join_names
-from ..observations.phrases import change, count, format_time, names
+from multicast_harness._internal.text import count, join_names
+from ..observations.phrases import change, format_time, names
 
 __all__ = [
     "bounds",

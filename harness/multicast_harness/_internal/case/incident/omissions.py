@@ -27,7 +27,7 @@ from multicast_harness._internal.replica.kernel_state.hosts import Snapshots
 from multicast_harness._internal.replica.kernel_state.listings import Row, StateEntry
 from multicast_harness._internal.replica.kernel_state.model import HostState
 from multicast_harness._internal.replica.omissions import HostTraffic, relevant_omissions
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.search.audit.model import RemedyKind
 from multicast_harness._internal.search.fix.firewall_candidates import filtering_tables
 from multicast_harness._internal.site.firewall import may_drop

@@ -14,8 +14,8 @@ from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.net.protocols.knet.config import PONG_COUNT, ping_timers
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.replica.lab_corosync import with_image
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.search.audit.impact import describe, measure_impact
 from multicast_harness._internal.search.audit.model import FailureImpact
 from multicast_harness._internal.testing.scenario_data import BlockList, scenario_sections

@@ -20,7 +20,8 @@ from multicast_harness._internal.replica.injection import Injections
 from multicast_harness._internal.replica.investigation import Investigation
 from multicast_harness._internal.replica.kernel_state.model import DeviceChange, HostChange
 from multicast_harness._internal.replica.linux_states import LinuxStates, Section
-from multicast_harness._internal.replica.site_replica import SOURCE, SiteReplica, plan_of
+from multicast_harness._internal.replica.plans import SOURCE, plan_of
+from multicast_harness._internal.replica.site_replica import SiteReplica
 from multicast_harness._internal.site.changes import AddressRemoval, HostCommands, SwitchCommands
 from multicast_harness._internal.site.linux_commands import command
 from multicast_harness._internal.site.names import match_device_name

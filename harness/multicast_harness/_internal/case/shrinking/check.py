@@ -12,7 +12,7 @@ from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.plan.controls import plan_control
 from multicast_harness._internal.plan.relevance import relevant_assumptions
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.replica.site_replica import plan_of
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.testing.scenario_check import ScenarioCheck
 from multicast_harness._internal.testing.scenario_data import Section

@@ -19,8 +19,9 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
     without_lab_settings,
 )
 from multicast_harness._internal.replica.kernel_state.model import HostChange
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.replica.reduction import plain_steps, reduce_replica
-from multicast_harness._internal.replica.site_replica import SiteReplica, plan_of
+from multicast_harness._internal.replica.site_replica import SiteReplica
 from multicast_harness._internal.scenario.cluster_config.cmap import flatten
 from multicast_harness._internal.scenario.cluster_config.sections import parse
 from multicast_harness._internal.testing.scenario_check import ScenarioCheck

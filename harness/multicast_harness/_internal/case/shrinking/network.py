@@ -12,8 +12,8 @@ from multicast_harness._internal.engine.runner.backends import MODEL
 from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
 from multicast_harness._internal.replica.budget import OutOfTimeError
+from multicast_harness._internal.replica.plans import plan_of
 from multicast_harness._internal.replica.search import needed_items
-from multicast_harness._internal.replica.site_replica import plan_of
 from multicast_harness._internal.site.firewall import parse_rule_lines
 from multicast_harness._internal.testing.scenario_check import ScenarioCheck
 from multicast_harness._internal.testing.scenario_data import Section

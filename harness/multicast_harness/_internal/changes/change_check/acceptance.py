@@ -26,7 +26,7 @@ _REMEDIES = {
     AssumptionCode.USUAL_TOOL: _NAME_TOOL,
     AssumptionCode.ROOT_TIMERS: "add the configurations of the other switches, or use edge ports",
     AssumptionCode.KEPT_SETTING: "use mcast rehearse, whose runbook sets the value",
-    AssumptionCode.UNCHECKED_ADDRESS: "check the change with corosync.conf and without --vlan",
+    AssumptionCode.UNCHECKED_ADDRESS: "check the change with corosync.conf and without --only-vlan",
     AssumptionCode.START_MISMATCH: "add the current switch configurations and archives to OLD",
     AssumptionCode.CLUSTER_MISMATCH: "give all nodes the same cluster configuration and key",
     AssumptionCode.NODE_PLACEMENT: "describe the nodes' ports, or add a neighbour table or a cabling file",

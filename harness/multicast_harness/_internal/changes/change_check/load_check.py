@@ -17,9 +17,9 @@ from dataclasses import replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import HostError, LabError
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.draft.progress import quote
 from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.host_service_files import etc_path
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import MARKED_DASH
 from multicast_harness._internal.ingest.rule_files import (

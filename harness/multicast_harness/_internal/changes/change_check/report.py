@@ -278,7 +278,7 @@ class ChangeReport:
         """
         notes = list(self.result.notes)
         if self.result.skipped_vlans:
-            notes.append(f"Changed, but excluded by --vlan: {format_vlans(self.result.skipped_vlans)}.")
+            notes.append(f"Changed, but excluded by --only-vlan: {format_vlans(self.result.skipped_vlans)}.")
         return notes
 
     @property

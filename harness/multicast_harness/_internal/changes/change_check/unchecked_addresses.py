@@ -53,7 +53,7 @@ def _vlan_address_doubts(needs: NeedsCheck, vlan: int) -> Iterator[Assumption]:
     before, after = end_state_needs(needs.before, needs.after)
     for name, need in after.items():
         if name in selected and need.is_worse_than(before.get(name)):
-            reason = f"--vlan excludes the needs, but {need.title} is {need.health}: {need.reason}"
+            reason = f"--only-vlan excludes the needs, but {need.title} is {need.health}: {need.reason}"
             yield AssumptionCode.UNCHECKED_ADDRESS.assumption(file=needs.source, reason=reason)
 
 

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Mapping, Sequence
-from contextlib import closing
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from itertools import permutations
 
 from multicast_harness._internal.analysis.explanation.trace import explain
@@ -12,13 +11,10 @@ from multicast_harness._internal.analysis.observations.history import History
 from multicast_harness._internal.analysis.observations.schedule import first_due
 from multicast_harness._internal.analysis.verdicts.assumptions import Selector
 from multicast_harness._internal.assumptions import Assumption
-from multicast_harness._internal.engine.batch.coordinator import Batch
 from multicast_harness._internal.engine.runner.predict import Prediction
-from multicast_harness._internal.errors import HarnessError
 from multicast_harness._internal.ingest.draft.model import Draft
 from multicast_harness._internal.ingest.draft.text import network_text
-from multicast_harness._internal.plan.build import build
-from multicast_harness._internal.plan.types.model import ActionKind, Plan, PlanStream
+from multicast_harness._internal.plan.types.model import ActionKind, PlanStream
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.testing.trial import trial_scenario
 
@@ -75,28 +71,6 @@ class DeliveryResult:
     def pairs(self) -> tuple[Pair, ...]:
         """All ordered pairs of distinct nodes."""
         return tuple(permutations(self.nodes, 2))
-
-
-def predict_delivery(drafts: Sequence[Draft], by: Batch | None = None) -> Generator[DeliveryResult]:
-    """Yield the predicted multicast delivery for each draft scenario and each switch restart.
-
-    The results do not include the causes of the losses. ``by`` is the batch executor for the predictions,
-    which run locally by default. Raises HarnessError.
-    """
-    runs: list[tuple[Draft, str]] = []
-    for draft in drafts:
-        runs += [(draft, restarted) for restarted in restarts(draft)]
-
-    def plan_of(number: int) -> Plan:
-        draft, restarted = runs[number]
-        return build(one_hour_scenario(draft, restarted))
-
-    batch = by or Batch()
-    with closing(batch.answers(measure_delivery, plan_of, len(runs))) as results:
-        for (_, restarted), result in zip(runs, results, strict=True):
-            if isinstance(result, HarnessError):
-                raise result
-            yield replace(result, restarted=restarted)
 
 
 def restarts(draft: Draft) -> tuple[str, ...]:

@@ -17,10 +17,11 @@ from multicast_harness._internal.api.auditing import audit
 from multicast_harness._internal.api.site_options import parse_site_options
 from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT, make_parent
 from multicast_harness._internal.errors import ExitCode, write_error
-from multicast_harness._internal.output import OutputKind, check_output_folder, write_output
-from multicast_harness._internal.reporting.html import target
-from multicast_harness._internal.scenario.file_names import scenario_stem
-from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant
+from multicast_harness._internal.output import OutputKind, check_output, check_output_folder, write_output
+from multicast_harness._internal.reporting.html.target import PAGE
+from multicast_harness._internal.scenario.file_names import SUFFIX, scenario_stem
+from multicast_harness._internal.scenario.loader import LoadedVariant
+from multicast_harness._internal.scenario.variant_merging import BASE
 from multicast_harness._internal.search.audit import reproduction
 from multicast_harness._internal.search.audit.model import AuditResult
 from ..shared import common
@@ -108,9 +109,9 @@ def command(  # noqa: PLR0913  one parameter per option
     """Audit a cluster and print the report."""
     inputs = [Path(name) for name in files]
     if html is not None:
-        target.check(html, inputs=inputs, option="--html")
+        check_output(html, PAGE, inputs=inputs, option="--html")
     if folder is not None:
-        check_output_folder(folder, inputs=inputs, option="--scenarios", replaces=False)
+        check_output_folder(folder, inputs=inputs, option="--write-scenarios", replaces=False)
     line = ProgressLine(sys.stderr, 0)
     # Unlike the other site options, --fencing also applies to a scenario.
     with scenario_argument(files, parse_site_options(**site)) as argument, predicting.campaign() as batch:
@@ -137,7 +138,7 @@ def command(  # noqa: PLR0913  one parameter per option
         colour = sys.stdout.isatty() and not os.environ.get("NO_COLOR")
         click.echo(format_text(report, colour=colour, all_assumptions=show_all))
     if html is not None:
-        target.write(format_html(report), html, inputs=inputs, option="--html")
+        write_output(html, format_html(report), PAGE, inputs=inputs, option="--html")
     return result.exit_code
 
 
@@ -169,9 +170,9 @@ def _write_scenarios(result: AuditResult, folder: Path, inputs: list[Path]) -> t
         try:
             make_parent(folder)
         except OSError as error:
-            raise write_error(folder, error, option="--scenarios DIR") from error
+            raise write_error(folder, error, option="--write-scenarios DIR") from error
         if text := finding.scenario:
-            write_output(path, text, _SCENARIO, inputs=inputs, option="--scenarios")
+            write_output(path, text, _SCENARIO, inputs=inputs, option="--write-scenarios")
         else:
             common.report_unwritten(path, "scenario", "no expectation can express the predicted effect")
         commands.append(shlex.join(("mcast", "run", path.as_posix())) if text else "")

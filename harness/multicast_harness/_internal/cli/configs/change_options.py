@@ -12,7 +12,6 @@ import click
 
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.output import OutputKind, check_output, write_output
-from multicast_harness._internal.site_options import FLAGS
 from ..shared import common
 from ..shared.site_options import site_options
 
@@ -101,5 +100,12 @@ def usage_errors() -> Iterator[None]:
     except InputFileError as error:
         raise click.BadParameter(str(error), param_hint="OLD NEW") from error
     except ArgumentError as error:
-        flag = FLAGS.get(error.parameter, f"--{error.parameter.replace('_', '-')}")
-        raise click.BadParameter(str(error), param_hint=flag) from error
+        raise click.BadParameter(str(error), param_hint=_flag_of(error.parameter)) from error
+
+
+def _flag_of(parameter: str) -> str:
+    """Return the main flag of the current command's option for a parameter of the Python API."""
+    for option in click.get_current_context().command.params:
+        if option.name == parameter and isinstance(option, click.Option):
+            return option.opts[0]
+    return f"--{parameter.replace('_', '-')}"

@@ -15,8 +15,7 @@ from multicast_harness._internal.engine.runner.folder import DEFAULT_PARENT
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.output import write_output
 from multicast_harness._internal.scenario import source
-from multicast_harness._internal.scenario.file_names import SUFFIXES, find_in_folder
-from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.scenario.file_names import SUFFIX, SUFFIXES, find_in_folder
 from multicast_harness._internal.site_options import FLAGS, NO_OPTIONS, SiteOptions
 
 _FOLDER_PREFIX = "mcast-fix-"

@@ -134,20 +134,22 @@ def command(
 ) -> ExitCode:
     """Rehearse the rollout, and print or write its runbook."""
     if options["new"] is None and not (options["commands"] or options["steps"] or options["step"]):
-        raise click.UsageError("Missing argument 'NEW', or option '--commands', '--steps' or '--step'.")
+        raise click.UsageError("Missing argument 'NEW', or option '--commands', '--steps-file' or '--step'.")
     announce("rehearse: reading the configurations")
     # These imports take most of a second, so they come after the first progress message.
     from multicast_harness._internal.api.rehearsing import rehearse  # noqa: PLC0415
     from multicast_harness._internal.rollouts.rehearsal.result import SCENARIO, Rehearsal  # noqa: PLC0415
-    from multicast_harness._internal.scenario.loader import SUFFIX  # noqa: PLC0415
+    from multicast_harness._internal.scenario.file_names import SUFFIX  # noqa: PLC0415
     from ..shared import notices  # noqa: PLC0415
 
     if scenario is not None and not scenario.name.endswith(SUFFIXES):
-        raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--scenario")
+        raise click.BadParameter(f"the name must end in {SUFFIX}", param_hint="--write-scenario")
 
     booted_test, scenario = (scenario, None) if options["boot"] else (None, scenario)
     reports = _reports(markdown, junit, html)
-    scenarios = [ReportFile("--scenario", scenario, SCENARIO, Rehearsal.scenario_text)] if scenario else []
+    scenarios = []
+    if scenario is not None:
+        scenarios.append(ReportFile("--write-scenario", scenario, SCENARIO, Rehearsal.scenario_text))
 
     def check_outputs(inputs: Sequence[Path]) -> None:
         check_reports([*reports, *scenarios], inputs)

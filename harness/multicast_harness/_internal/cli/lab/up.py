@@ -11,7 +11,8 @@ import click
 from multicast_harness._internal.engine.control import addresses
 from multicast_harness._internal.engine.lab_choice import resolve_backend
 from multicast_harness._internal.engine.runner import backends
-from multicast_harness._internal.engine.runner.persistent_labs import LabRequest, name_of, start_lab
+from multicast_harness._internal.engine.runner.keep_running import name_of
+from multicast_harness._internal.engine.runner.persistent_labs import LabRequest, start_lab
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.name_matching import format_names
 from multicast_harness._internal.plan.live_steps import LiveScenario, all_link_ends

@@ -17,9 +17,8 @@ from multicast_harness._internal.case.regression import SCENARIO, NoScenarioErro
 from multicast_harness._internal.case.run import Case, CaseInterrupt
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import check_output, check_output_folder, is_same_file, write_output
-from multicast_harness._internal.reporting.html import target
-from multicast_harness._internal.scenario.file_names import SUFFIXES
-from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.reporting.html.target import PAGE
+from multicast_harness._internal.scenario.file_names import SUFFIX, SUFFIXES
 from ..shared import common
 from ..shared.bundled import InputPath
 from ..shared.notices import REPLICA_LIMITS, note_missing_kernel, show_preliminary
@@ -137,7 +136,7 @@ def command(  # noqa: PLR0913  one parameter per option
         is_missing = not _print_and_write_fix(case, fix_folder, wants_json=wants_json, show_all=show_all)
     report_unrecognised(case.exit_code)
     if html is not None and case.exit_code is not ExitCode.BAD_INPUT:
-        target.write(case.as_html(), html, inputs=inputs, option="--html")
+        write_output(html, case.as_html(), PAGE, inputs=inputs, option="--html")
         click.echo(f"wrote {html}", err=True)
     is_missing |= scenario is not None and not _write_scenario(case, scenario, inputs)
     return ExitCode.NOTHING if is_missing and case.exit_code is not ExitCode.BAD_INPUT else case.exit_code
@@ -171,15 +170,17 @@ def _print_and_write_fix(case: Case, folder: Path, *, wants_json: bool, show_all
 
 def _check_outputs(html: Path | None, scenario: Path | None, inputs: list[Path]) -> None:
     if html is not None:
-        target.check(html, inputs=inputs, option="--html")
+        check_output(html, PAGE, inputs=inputs, option="--html")
     if scenario is None:
         return
     if not scenario.name.endswith(SUFFIXES):
         message = f"pytest collects only files whose names end in {SUFFIX}; use a name such as case{SUFFIX}"
-        raise click.BadParameter(message, param_hint="--scenario")
+        raise click.BadParameter(message, param_hint="--write-scenario")
     if html is not None and (html.absolute() == scenario.absolute() or is_same_file(html, scenario)):
-        raise click.BadParameter("--html names the same file; choose another name", param_hint="--scenario")
-    check_output(scenario, SCENARIO, inputs=inputs, option="--scenario")
+        raise click.BadParameter(
+            "--html names the same file; choose another name", param_hint="--write-scenario"
+        )
+    check_output(scenario, SCENARIO, inputs=inputs, option="--write-scenario")
 
 
 def _scenario_text(case: Case) -> str:
@@ -200,6 +201,6 @@ def _write_scenario(case: Case, path: Path, inputs: list[Path]) -> bool:
     except NoScenarioError as error:
         common.report_unwritten(path, "scenario", error)
         return False
-    write_output(path, text, SCENARIO, inputs=inputs, option="--scenario")
+    write_output(path, text, SCENARIO, inputs=inputs, option="--write-scenario")
     click.echo(f"wrote {path}", err=True)
     return True

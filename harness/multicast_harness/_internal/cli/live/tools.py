@@ -7,7 +7,6 @@ from pathlib import Path
 
 import click
 
-from multicast_harness._internal.collect.tools_file import PARTS as PARTS  # noqa: PLC0414  a released name
 from multicast_harness._internal.collect.tools_file import SHEBANG, build_tools_file
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.output import OutputKind, write_output

@@ -14,10 +14,11 @@ from multicast_harness._internal.engine.runner.folder import PLAN, check_folder
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.text import explanation_data
+from multicast_harness._internal.scenario.variant_path import split
 from multicast_harness._internal.terminal import terminal_width, wrap_lines
 from ..shared import common
 from ..shared.kernel_option import kernel_option
-from ..shared.selection import Overrides, plans, split, variants
+from ..shared.selection import Overrides, plans, variants
 from ..shared.value_types import Duration
 
 _OPTIONS = {"sender": "--from", "receiver": "--to"}

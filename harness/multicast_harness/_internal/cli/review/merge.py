@@ -13,9 +13,9 @@ from typing import Any
 import click
 
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.output import is_same_file
-from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.output import check_output, is_same_file, write_output
 from multicast_harness._internal.reporting.html.report import Run, report
+from multicast_harness._internal.reporting.html.target import PAGE
 from multicast_harness._internal.reporting.results import Result
 from multicast_harness._internal.reporting.text.assumptions import overview
 from multicast_harness._internal.testing.sharding import durations
@@ -95,8 +95,8 @@ def command(
         warnings=(*merged.warnings, *_unsharded(found)),
     )
     runs = [*_errors(found.unusable), *merged.ran]
-    target.write(report(list(map(_for_page, runs))), page, option="-o")
-    target.write(junit(runs), xml, KIND, option="--junit")
+    write_output(page, report(list(map(_for_page, runs))), PAGE, option="-o")
+    write_output(xml, junit(runs), KIND, option="--junit")
     code = most_severe(merged.exit_codes)
     if wants_json:
         click.echo(json.dumps(_as_data(merged, code) | {"report": str(page), "junit": str(xml)}, indent=2))
@@ -129,8 +129,8 @@ def _check_outputs(page: Path, xml: Path, durations_file: Path | None, inputs: S
             raise click.UsageError(
                 f"{first} and {option} both point to {file}; use a separate file for each option"
             )
-    target.check(page, inputs=inputs, option="-o")
-    target.check(xml, KIND, inputs=inputs, option="--junit")
+    check_output(page, PAGE, inputs=inputs, option="-o")
+    check_output(xml, KIND, inputs=inputs, option="--junit")
     if durations_file is not None and any(is_same_file(durations_file, file) for file in inputs):
         raise click.UsageError(
             f"--durations: {durations_file} is an input of this command; choose another file"

@@ -15,10 +15,11 @@ from multicast_harness._internal.engine.runner.attempts import is_superseded
 from multicast_harness._internal.engine.runner.folder import RECORDS
 from multicast_harness._internal.engine.runner.stored_runs import folders, load
 from multicast_harness._internal.errors import ExitCode, ScenarioError
-from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.output import check_output, write_output
 from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.html.masking import Mask
 from multicast_harness._internal.reporting.html.report import Run, customer_report, report
+from multicast_harness._internal.reporting.html.target import PAGE
 from multicast_harness._internal.reporting.results import load_test_result
 from ..shared import common
 from ..shared.inputs import beside, run_inputs
@@ -43,7 +44,7 @@ Examples:
   mcast report .harness/lost-as-shipped-netns-1
   mcast report .harness/lost-as-shipped-netns-1 .harness/lost-querier-on-netns-1 -o before-and-after.html
   mcast report .harness -o all.html
-  mcast report .harness/lost-as-shipped-netns-1 --for customer --mask -o for-you.html
+  mcast report .harness/lost-as-shipped-netns-1 --reader customer --mask -o for-you.html
   mcast report merge runs/                      merge sharded runs; see mcast report merge --help
 """
 
@@ -92,13 +93,13 @@ class _Report(click.Command):
 def command(runs: tuple[Path, ...], output: Path | None, reader: str, wants_mask: bool) -> ExitCode:
     """Write an HTML report for the given run folders."""
     file = output or beside(runs, "report.html")
-    target.check(file, inputs=(path for run in runs for path in run_inputs(run)), option="-o")
+    check_output(file, PAGE, inputs=(path for run in runs for path in run_inputs(run)), option="-o")
     mask = Mask() if wants_mask else None
     found = tuple(_loaded(runs, mask))
     if not found:
         raise click.UsageError(f"no run folders were found in {', '.join(map(str, runs))}")
     page = _for_customer(found, mask) if reader == "customer" else report(found, mask, declared_advice)
-    target.write(page, file, option="-o")
+    write_output(file, page, PAGE, option="-o")
     click.echo(file)
     return ExitCode.PASSED
 

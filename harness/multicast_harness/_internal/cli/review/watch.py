@@ -23,7 +23,7 @@ from multicast_harness._internal.engine.runner.folder import (
     is_locked,
 )
 from multicast_harness._internal.engine.runner.predict import predict
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.reporting.timeline.builder import build_timeline

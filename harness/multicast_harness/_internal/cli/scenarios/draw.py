@@ -19,10 +19,11 @@ from multicast_harness._internal.reporting.diagram.graphviz import dot
 from multicast_harness._internal.reporting.diagram.layout import lay_out
 from multicast_harness._internal.reporting.diagram.svg import svg
 from multicast_harness._internal.scenario import topology
-from multicast_harness._internal.scenario.loader import SUFFIX
+from multicast_harness._internal.scenario.file_names import SUFFIX
+from multicast_harness._internal.scenario.variant_path import split
 from ..shared import common
 from ..shared.inputs import run_inputs
-from ..shared.selection import Overrides, plans, split, variants
+from ..shared.selection import Overrides, plans, variants
 from ..shared.value_types import Duration
 
 _EXAMPLES = """Draw a scenario's network: its switches, routers and nodes, and the links between them.

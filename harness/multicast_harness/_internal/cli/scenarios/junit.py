@@ -8,7 +8,7 @@ from pathlib import Path
 from multicast_harness._internal.engine.runner.backends import requested
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.errors import ExitCode
-from multicast_harness._internal.reporting.html import target
+from multicast_harness._internal.output import check_output, write_output
 from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.text.outcomes import text
 from multicast_harness._internal.testing.sharding.durations import name_of
@@ -20,7 +20,7 @@ _OPTION = "--junit"
 
 def check_junit(file: Path) -> None:
     """Raise HostError if the JUnit output path names an existing file that is not a JUnit report."""
-    target.check(file, KIND, option=_OPTION)
+    check_output(file, KIND, option=_OPTION)
 
 
 def write_junit(outcomes: Iterable[Outcome], backend: str | None, file: Path) -> None:
@@ -35,4 +35,4 @@ def write_junit(outcomes: Iterable[Outcome], backend: str | None, file: Path) ->
         )
         for outcome in outcomes
     ]
-    target.write(junit(cases), file, KIND, option=_OPTION)
+    write_output(file, junit(cases), KIND, option=_OPTION)

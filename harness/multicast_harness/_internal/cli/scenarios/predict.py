@@ -76,7 +76,8 @@ def command(  # noqa: PLR0913, PLR0917  one parameter for each option
         if folder is None:
             prediction = predict(plan, listen=listen, key=_key(plan), explains_fault=results.shows_passes)
             return reviewed_outcome(prediction, selected[number])
-        from multicast_harness._internal.engine.runner.session import RunRequest, run_plan  # noqa: PLC0415  needed only with --folder
+        from multicast_harness._internal.engine.runner.request import RunRequest  # noqa: PLC0415  needed only with --folder
+        from multicast_harness._internal.engine.runner.session import run_plan  # noqa: PLC0415  needed only with --folder
 
         request = RunRequest(
             plan=plan,

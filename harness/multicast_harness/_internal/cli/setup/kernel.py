@@ -71,6 +71,4 @@ def show() -> ExitCode:
         return ExitCode.NOTHING
     for kernel in found:
         click.echo(f"{kernel.release}  {kernel.path}")
-    if not cache.is_current(found[0].release):
-        click.echo(f'note: nodes with "init" need a newer kernel; {cache.REMEDY}', err=True)
     return ExitCode.PASSED

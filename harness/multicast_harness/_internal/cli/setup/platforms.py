@@ -14,7 +14,7 @@ import click
 from multicast_harness._internal.analysis.observations.record import read
 from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode, HarnessError, LabError, write_error
 from multicast_harness._internal.reporting.text import outcomes
 from multicast_harness._internal.scenario import profiles
@@ -73,7 +73,7 @@ def command(
 ) -> ExitCode:
     """Run every platform comparison scenario with every switch profile, and print the results."""
     if wants_markdown and wants_json:
-        raise click.UsageError("--markdown cannot be combined with --json")
+        raise click.UsageError("--print-markdown cannot be combined with --json")
     wanted = {_reference(name): load_profile(name) for name in names or profiles.names()}
     with tempfile.TemporaryDirectory(prefix="mcast-platforms-") as temporary:
         folder = Path(temporary) if keep is None else keep

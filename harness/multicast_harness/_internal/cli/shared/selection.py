@@ -16,7 +16,8 @@ from multicast_harness._internal.engine.runner.captures import parse_port, resol
 from multicast_harness._internal.errors import ArgumentError, Problem, ScenarioError
 from multicast_harness._internal.plan.build import build, build_all
 from multicast_harness._internal.plan.types.model import Plan
-from multicast_harness._internal.scenario.loader import SUFFIX, LoadedVariant, examine, files
+from multicast_harness._internal.scenario.file_names import SUFFIX
+from multicast_harness._internal.scenario.loader import LoadedVariant, examine, files
 from multicast_harness._internal.scenario.missing_files import describe_missing
 from multicast_harness._internal.scenario.ownership import (
     describe_misnamed_files,
@@ -24,7 +25,7 @@ from multicast_harness._internal.scenario.ownership import (
     is_scenario_file,
 )
 from multicast_harness._internal.scenario.source import closest
-from multicast_harness._internal.scenario.variant_path import split as split  # noqa: PLC0414  re-exported
+from multicast_harness._internal.scenario.variant_path import split
 from .bundled import find_bundled_copy
 
 

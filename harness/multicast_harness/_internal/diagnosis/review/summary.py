@@ -22,7 +22,7 @@ from multicast_harness._internal.facts.names import join_names
 from multicast_harness._internal.facts.patterns import (
     MEMBERSHIP_S,
 )
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.terminal import replace_unprintable
 from ..causes import Cause
 from ..fact_index import FactIndex

@@ -23,7 +23,6 @@ from multicast_harness._internal.site import corosync_messages as messages
 from multicast_harness._internal.site.cluster import Transport
 from ..node_programs.corosync_reload import RELOAD_NOT_SENT
 from ..node_programs.fencing_software import READY
-from .corosync_config import configuration as configuration  # noqa: PLC0414  re-exported
 from .daemon_messages import DaemonMessages
 
 FAILED_TO_START = "corosync: failed to start"

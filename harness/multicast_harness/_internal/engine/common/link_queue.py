@@ -172,13 +172,6 @@ class FrameTraits:
     load: StreamLoad | None = None
 
 
-def applies_to_frame(impairment: Impairment, frame: bytes) -> bool:
-    """Return whether an impairment applies to a frame."""
-    if impairment.kind is FrameKind.ALL and impairment.larger_than is None and impairment.cable is None:
-        return True
-    return applies_to_traits(impairment, traits_of(frame))
-
-
 def applies_to_traits(impairment: Impairment, traits: FrameTraits, turn: int = 0) -> bool:
     """Return whether a link impairment applies to a frame. ``OneCable.takes`` describes ``turn``."""
     cable, is_igmp = impairment.cable, FrameKind.IGMP in traits.kinds

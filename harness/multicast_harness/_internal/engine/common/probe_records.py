@@ -18,8 +18,8 @@ from multicast_harness._internal.analysis.observations.model import (
     ToolRequests,
 )
 from multicast_harness._internal.net.protocols.effects import ANY_SOURCE, FilterMode, SourceFilter
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     Event,
     JoinRequest,

@@ -21,8 +21,7 @@ from multicast_harness._internal.net.sockets import system_calls as kernel
 from .host_protection import drop_host_capabilities, restrict_booted_process
 from .image_process import ImageProcess
 from .messages import KERNEL
-from .signals import HANDED_ON as HANDED_ON  # noqa: PLC0414  re-exported
-from .signals import available_signals
+from .signals import HANDED_ON, available_signals
 
 NOT_FOUND, NOT_EXECUTABLE = 127, 126
 """The exit codes that shells, ssh and docker use for a missing or non-executable program."""

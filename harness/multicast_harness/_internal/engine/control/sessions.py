@@ -26,6 +26,7 @@ from multicast_harness._internal.errors import HarnessError
 from ..child_process import close_all_but
 from . import addresses, local_exec, messages
 from .frames import CHUNK, ExecRequest, Frames, Kind, Signals, Size, ready
+from .signals import HANDED_ON
 
 _RESPONSE_TIMEOUT_S = 20.0
 _STDIN, _STDOUT, _STDERR = range(3)
@@ -269,7 +270,7 @@ class _Session:
             code = local_exec.run(
                 self._namespaces,
                 wanted.act,
-                [number for number in local_exec.HANDED_ON if number not in _TERMINAL_SIGNALS],
+                [number for number in HANDED_ON if number not in _TERMINAL_SIGNALS],
             )
         except HarnessError as error:
             print(error, file=sys.stderr)  # noqa: T201

@@ -15,7 +15,6 @@ from __future__ import annotations
 import hashlib
 import json
 import os
-import signal
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -122,8 +121,7 @@ def store(workspace: Workspace, image: PreparedImage, size_bytes: int, record: S
     write_atomically(workspace.bundle / _IMAGE_FILE, json.dumps(data))
     place = _image_folder(image.digest)
     place.parent.mkdir(exist_ok=True)
-    existing = _read_image(place)
-    if place.exists() and (existing is None or existing[0].is_outdated):
+    if place.exists() and _read_image(place) is None:
         remove(image.digest)
     try:
         workspace.bundle.rename(place)
@@ -132,7 +130,7 @@ def store(workspace: Workspace, image: PreparedImage, size_bytes: int, record: S
             raise
     write_atomically(_source_folder(record.source) / _SOURCE_FILE, json.dumps(asdict(record)))
     stored = hold(image.digest)
-    if stored is None or stored.is_outdated:
+    if stored is None:
         raise ImageError("another process has locked its folder in the cache; try again")
     return stored
 
@@ -222,16 +220,15 @@ def _read_image(place: Path) -> tuple[PreparedImage, int] | None:
             root=place / "rootfs",
             digest=data["digest"],
             command=tuple(data["command"]),
-            entry_point=tuple(data.get("entry_point", ())),
+            entry_point=tuple(data["entry_point"]),
             environment=tuple((name, value) for name, value in data["environment"]),
             directory=data["directory"],
             uid=data["uid"],
             gid=data["gid"],
             groups=tuple(data["groups"]),
-            stop_signal=data.get("stop_signal", signal.SIGTERM.value),
-            volumes=tuple(data.get("volumes", ())),
-            has_health_check=data.get("has_health_check", False),
-            is_outdated=data.get("is_outdated", True),
+            stop_signal=data["stop_signal"],
+            volumes=tuple(data["volumes"]),
+            has_health_check=data["has_health_check"],
         )
         return image, data["size_bytes"]
     except (OSError, ValueError, TypeError, KeyError):

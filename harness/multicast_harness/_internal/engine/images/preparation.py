@@ -44,11 +44,11 @@ def prepare(
 def _find_or_create(source: ImageSource, on_progress: ProgressCallback, *, refresh: bool) -> PreparedImage:
     name = str(source)
     fingerprint = _fingerprint(source)
-    if not refresh and (cached := _find(source, fingerprint)):
+    if not refresh and (cached := cache.find(name, fingerprint)):
         return cached
     with cache.open_workspace(name, on_progress) as workspace:
         # Another process may have prepared the image while this process waited for the lock.
-        if not refresh and (cached := _find(source, fingerprint)):
+        if not refresh and (cached := cache.find(name, fingerprint)):
             return cached
         image = _create(source, workspace)
         size_bytes = limits.check_tree_size(trees.walk(image.root))
@@ -56,14 +56,6 @@ def _find_or_create(source: ImageSource, on_progress: ProgressCallback, *, refre
             raise ImageError("it changed while it was being read; try again when it is complete")
         record = cache.SourceRecord(source=name, fingerprint=fingerprint, digest=image.digest)
         return cache.store(workspace, image, size_bytes, record)
-
-
-def _find(source: ImageSource, fingerprint: str) -> PreparedImage | None:
-    cached = cache.find(str(source), fingerprint)
-    # Extracted Debian packages have no settings to lose, and another download could change their versions.
-    if cached is not None and cached.is_outdated and source.kind is not SourceKind.DEBIAN:
-        return None
-    return cached
 
 
 def _create(source: ImageSource, workspace: Workspace) -> PreparedImage:

@@ -30,8 +30,6 @@ class PreparedImage:
     """The signal that asks the image's command to exit."""
     volumes: tuple[str, ...] = ()
     has_health_check: bool = False
-    is_outdated: bool = False
-    """Whether release 0.10.0 cached the image, without its entry point and its file attributes."""
 
     def complete(self, argv: tuple[str, ...], *, replaces_cmd: bool) -> tuple[str, ...]:
         """Return the command line of a program. If ``replaces_cmd``, ``argv`` follows the entry point."""

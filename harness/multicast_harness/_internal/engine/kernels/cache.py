@@ -26,8 +26,6 @@ MARK = "-mcast9"
 The number in the suffix is the version of the patches and configuration. Kernels with an unknown suffix are
 ignored.
 """
-PREVIOUS_MARK = "-mcast8"
-"""The suffix of the kernels of release 0.10.0, which lack cgroups and ``ownership_patches``."""
 WHEEL_SERIES = MARK.removeprefix("-mcast")
 """The first number in the version of a matching kernel wheel. The kernel's version follows it."""
 _DIGITS = re.compile(r"\d+")
@@ -67,40 +65,29 @@ def _stored_kernels() -> list[Kernel]:
 
 
 def kernels() -> tuple[Kernel, ...]:
-    """Return the usable kernels, newest first. Kernels with the current patches precede all others."""
-    stored = _stored_kernels()
-    ordered = []
-    for mark in (MARK, PREVIOUS_MARK):
-        ordered += [kernel for kernel in stored if kernel.release.endswith(mark)]
-    return tuple(ordered)
+    """Return the kernels with the current patches, newest first."""
+    return tuple(kernel for kernel in _stored_kernels() if kernel.release.endswith(MARK))
 
 
 def describe_mismatch() -> str:
     """Describe a kernel that belongs to another release of the harness, or return an empty string."""
     for kernel in _stored_kernels():
-        if not kernel.release.endswith((MARK, PREVIOUS_MARK)):
+        if not kernel.release.endswith(MARK):
             place = "the cache" if kernel.path.parents[1] == folder() else "the installed kernel wheel"
-            return (
-                f"the kernel {kernel.release} in {place} does not match this release of the harness, "
-                f"which needs a kernel *{MARK} (wheel version {WHEEL_SERIES}.*)"
-            )
+            return _mismatch(f"{kernel.release} in {place}")
     return ""
 
 
-def is_current(kernel_release: str) -> bool:
-    """Return whether a kernel has the patches and configuration of this release of the harness."""
-    return kernel_release.endswith(MARK)
-
-
-def require_current(kernel_release: str, feature: str) -> None:
-    """Raise HostError unless a kernel has the current patches and configuration, which ``feature`` needs."""
-    if not is_current(kernel_release):
-        raise HostError(f"the kernel {kernel_release} is too old for {feature}", REMEDY)
+def _mismatch(kernel: str) -> str:
+    return (
+        f"the kernel {kernel} does not match this release of the harness, "
+        f"which needs a kernel *{MARK} (wheel version {WHEEL_SERIES}.*)"
+    )
 
 
 @cache
 def release(kernel: Path) -> str:
-    """Return the release that a kernel reports. Raises HostError if the file is not a runnable kernel."""
+    """Return the release that a kernel reports. Raises HostError if the harness cannot use the file."""
     try:
         command = (kernel, "--version")
         result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=10)  # noqa: S603
@@ -115,7 +102,10 @@ def release(kernel: Path) -> str:
         why = "it timed out when run with --version"
     else:
         if result.returncode == 0:
-            return result.stdout.strip()
+            reported = result.stdout.strip()
+            if not reported.endswith(MARK):
+                raise HostError(_mismatch(f"{reported} in {kernel}"), REMEDY)
+            return reported
     raise HostError(f"{kernel} is not a User Mode Linux kernel that runs on this host: {why}", f"run {BUILD}")
 
 

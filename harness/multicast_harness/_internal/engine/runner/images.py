@@ -70,11 +70,10 @@ def _undelegated_cgroup(plan: Plan, backend: Backend | None) -> Iterator[Assumpt
 
 
 def _as_prepared(image: PlanImage, prepared: PreparedImage | None, backend: Backend | None) -> PlanImage:
-    from ..kernels.cache import is_current  # noqa: PLC0415  most plans have no images
-
     if prepared is None:
         return replace(image, digest="")
-    is_restored = is_current(getattr(backend, "kernel", "")) and attributes.is_recorded(prepared.root)
+    # Only the kernel for virtual time can restore the owners without root.
+    is_restored = bool(getattr(backend, "kernel", "")) and attributes.is_recorded(prepared.root)
     lacks_owners = prepared.uid != 0 and os.geteuid() != 0 and not is_restored
     return replace(image, digest=prepared.digest, lacks_owners=lacks_owners)
 

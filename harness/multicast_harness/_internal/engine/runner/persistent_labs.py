@@ -18,16 +18,15 @@ from multicast_harness._internal.plan.types.model import Plan
 from ..common.base import Backend, Options, PersistentLabSettings
 from ..control import addresses
 from . import backends
+from .detach import outlive_parent
 from .events import Finished, LabLeftRunning, Listener, PhaseEntered
 from .images import prepare_images, report_preparation
-from .keep_running import name_of as name_of  # noqa: PLC0414  re-exported
-from .keep_running import of_run as of_run  # noqa: PLC0414  re-exported
 from .limit_locations import check_supported
 from .outcome import Outcome
 from .pool import grace_period_s
 from .program_checks import check_allowed
 from .recorder import HOLD_PHASE
-from .workers import Lab, Worker, check_host, outlive_parent
+from .workers import Lab, Worker, check_host
 
 _POLL_INTERVAL_S = 1.0
 

@@ -29,9 +29,8 @@ from .images import prepare_images, report_preparation
 from .limit_locations import check_supported
 from .outcome import Outcome
 from .program_checks import check_allowed, check_program_files
-from .recorder import JUDGE_PHASE as JUDGE_PHASE  # noqa: PLC0414  re-exported
-from .recorder import RunMonitor
-from .request import RunRequest as RunRequest  # noqa: PLC0414  re-exported
+from .recorder import JUDGE_PHASE, RunMonitor
+from .request import RunRequest
 from .review.checks import with_review
 from .review.conclusion import conclude
 from .scenario_copy import scenario_copy

@@ -38,11 +38,11 @@ from multicast_harness._internal.net.sockets.termination_signals import TERMINAT
 from multicast_harness._internal.plan.types.model import Plan
 from ..child_process import fork
 from ..common.base import Backend
-from .detach import outlive_parent as outlive_parent  # noqa: PLC0414  re-exported
 from .events import Event, Finished, Listener, Progress
 from .folder import RunFolder
 from .recorder import LabAborted
-from .session import RunRequest, execute_run
+from .request import RunRequest
+from .session import execute_run
 
 PIDFD_HINT = "use Linux 5.4 or newer; in a container, also use a seccomp profile that allows pidfd_open"
 _HEADER = struct.Struct("!I")

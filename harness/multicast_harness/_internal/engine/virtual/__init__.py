@@ -74,11 +74,8 @@ class VirtualBackend:
 
     def check_tools(self, plan: Plan) -> None:
         """Raise HostError with a suggested fix if a firewall, switch or tool needs a missing program."""
-        from ..kernels.cache import require_current  # noqa: PLC0415
         from ..netns import NetnsBackend  # noqa: PLC0415
 
-        if plan.booted_nodes:
-            require_current(self.kernel, 'a node with "init"')
         NetnsBackend().check_programs(plan)
 
     def prepare(self) -> None:

@@ -74,17 +74,6 @@ _CLUSTER_SETTINGS = "corosync timers, votes and encryption"
 _DISPLAY_COMMAND = re.compile(r"(?:sh(?:ow?)?|dis(?:play)?|term\w*|cat) |$")
 
 
-def with_configuration(reading: ParsedOutput, found: Configuration | None) -> ParsedOutput:
-    """Add the facts from a configuration to the command output that was parsed from the same input.
-
-    The parsed command output is kept. ``ingest.outputs.read.read`` already adds the configurations that it
-    recognises, so this function is needed only if the configuration's platform was named explicitly.
-    """
-    if found is None or len(used_lines(found)) < MIN_USED_LINES:
-        return reading
-    return merge_configurations(reading, [(found, found.coverage.lines, False)])
-
-
 def used_lines(found: Configuration) -> list[Line]:
     """Return the lines of a configuration that its parser has used."""
     return [line for line, fate, _ in found.coverage if fate is LineStatus.USED]

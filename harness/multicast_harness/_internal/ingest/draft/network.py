@@ -75,7 +75,7 @@ _ONLY_SWITCH = "sw1"
 _NOT_GIVEN = "placeholder, because no switch configuration was given; run mcast profiles to list platforms"
 
 
-def draft(  # noqa: PLR0913  the first six parameters are released
+def draft(  # noqa: PLR0913  one parameter for each source of the draft
     found: Sequence[Configuration],
     cluster: ClusterConfig | None = None,
     cluster_text: str = "",

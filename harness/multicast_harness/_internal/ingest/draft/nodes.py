@@ -16,10 +16,11 @@ from multicast_harness._internal.secrets import redact
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.descriptions import INTERFACE, SPARE, is_controller
 from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.names import join_names, to_scenario_name
+from multicast_harness._internal.site.names import to_scenario_name
 from multicast_harness._internal.site.neighbours import DiscoveredLinks
 from multicast_harness._internal.site.port_index import PortIndex, untagged_vlan
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN, access_ports
+from multicast_harness._internal.text import join_names
 from ..configs.read import Configuration
 from .attachment_points import (
     missing_vlan_remark,

@@ -7,7 +7,8 @@ from dataclasses import dataclass, replace
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.resolve.reachability import adjacency_lists, breadth_first_search
-from multicast_harness._internal.site.names import join_names, mentions
+from multicast_harness._internal.site.names import mentions
+from multicast_harness._internal.text import join_names
 from ..configs.read import Configuration
 from .extra_interfaces import PlacedNetwork
 from .firewall.node_rules import with_interface

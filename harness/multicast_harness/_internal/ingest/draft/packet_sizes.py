@@ -17,7 +17,7 @@ from multicast_harness._internal.site.infiniband import (
     USUAL_MULTICAST_MTU,
     looks_like_infiniband,
 )
-from multicast_harness._internal.site.names import join_names
+from multicast_harness._internal.text import join_names
 from ..configs.linux.running_state import RUNNING_STATE
 from ..configs.read import Configuration
 from .hosts.uplinks import Uplink

@@ -46,7 +46,6 @@ class MemberLearning:
         self.querier: Querier | None = None
         self.no_querier_known = True
         self.router_ports: tuple[str, ...] = ()
-        self.refused = 0
         self.overflowed = False
         self._config = config
         self._no_leaves_until_s: dict[Entry, float] = {}
@@ -333,14 +332,10 @@ class MemberLearning:
         group, port = entry
         if config.most_groups and table.group_count >= config.most_groups and not table.ports_of(group):
             self.overflowed = config.above_most_groups is GroupLimit.SNOOPING_OFF
-            self.refused += 1
             return False
         if config.above_most_groups is GroupLimit.ALL_TO_PORT:
             return True
-        if config.most_groups_per_port and table.group_count_at(port) >= config.most_groups_per_port:
-            self.refused += 1
-            return False
-        return True
+        return not config.most_groups_per_port or table.group_count_at(port) < config.most_groups_per_port
 
     def _note_older_host(self, entry: Entry, version: int, now: float) -> None:
         """Record that a host with an older IGMP or MLD version is a member of a group on a port.

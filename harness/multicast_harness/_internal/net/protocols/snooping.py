@@ -81,8 +81,6 @@ class SnoopingSwitch:
         """The last general query from another device that was, or still is, the elected querier."""
         self._forwarding = Forwarding()
         self._suppression = ReportSuppression()
-        self._damaged = 0
-        self._rejected = 0
         self._classifier = FrameClassifier(self._learning)
         self._relayed: tuple[object, tuple[Send, ...]] = (None, ())
         """The arguments and resulting send actions from the last time that the switch forwarded a control
@@ -95,21 +93,6 @@ class SnoopingSwitch:
     def config(self) -> SnoopingConfig:
         """The current configuration."""
         return self._config
-
-    @property
-    def malformed(self) -> int:
-        """The number of malformed frames dropped, counted as RFC 4541 section 2.1.1 (5) recommends."""
-        return self._damaged
-
-    @property
-    def rejected(self) -> int:
-        """The number of well-formed frames that failed a header check or the MLD query source check."""
-        return self._rejected
-
-    @property
-    def over_limit(self) -> int:
-        """The number of reports rejected because a group limit was reached."""
-        return self._learning.refused
 
     def members(self) -> tuple[Entry, ...]:
         """Return the membership table as sorted (group, port) pairs."""
@@ -243,7 +226,6 @@ class SnoopingSwitch:
         except Malformed as damage:
             if not self._on or isinstance(damage, UnknownType):
                 return self._relay(frame, self._flooded, port)
-            self._damaged += 1
             return []
         if read is None:
             return self._receive_other(port, frame, now) if self._on else []
@@ -333,7 +315,6 @@ class SnoopingSwitch:
         if not self._config.understands(read.message):
             return [received_entry(port, read), *self._relay(frame, self._flooded, port)]
         if not passes_header_checks(self._config, read):
-            self._rejected += 1
             return []
         if self._config.rejects(read.message, port):
             return [received_entry(port, read)]
@@ -426,7 +407,6 @@ class SnoopingSwitch:
         try:
             hello = pim.parse_hello(frame)
         except Malformed:
-            self._damaged += 1
             return []
         if hello is None or not self._config.dialect.matches_family(hello.source):
             return []

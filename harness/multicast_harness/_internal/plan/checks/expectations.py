@@ -28,10 +28,10 @@ from multicast_harness._internal.scenario.sections.expectations import (
     Silence,
     Stops,
     SwitchState,
-    Window,
 )
 from multicast_harness._internal.scenario.sections.expectations import Expectation as Written
 from multicast_harness._internal.scenario.sections.program_expectations import Exits, NeverPrints, Prints
+from multicast_harness._internal.scenario.sections.window import Window
 from multicast_harness._internal.scenario.source.duration import text as seconds
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..resolve.times import TimeResolver

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from string import digits
 from typing import NamedTuple
 
-from multicast_harness._internal.assumptions import Assumption, AssumptionCode, AssumptionKind
+from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.errors import Problem, ScenarioError
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.network import MAX_NODES, Network
@@ -68,20 +68,16 @@ class ErrorCollector:
         if certain or not self._may_be_secondary(loc):
             self._found.append(self._variant.where(loc, key=key).problem(message))
 
-    def assume(self, loc: Loc, kind: AssumptionCode | AssumptionKind, reason: str, *, line: str = "") -> None:
+    def assume(self, loc: Loc, code: AssumptionCode, reason: str, *, line: str = "") -> None:
         """Record an assumption about the value at ``loc`` in the scenario file.
 
         ``line`` identifies the device configuration line that the value came from, if that line is known.
-        ``kind`` is the assumption's code. Callers written for earlier releases pass only its kind.
         """
         file, _, number = line.rpartition(":")
         if not (file and number.isdecimal()):
             place = self._variant.where(loc)
             file, number = str(place.file), str(place.line)
-        code, kind = (
-            (kind, kind.kind) if isinstance(kind, AssumptionCode) else (AssumptionCode.UNSPECIFIED, kind)
-        )
-        self.assumptions.append(Assumption(kind=kind, code=code, file=file, line=int(number), reason=reason))
+        self.assumptions.append(code.assumption(file=file, line=int(number), reason=reason))
 
     def scenario_line(self, loc: Loc) -> str:
         """Format a location in the scenario file as ``file:line``.

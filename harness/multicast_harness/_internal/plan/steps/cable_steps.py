@@ -14,9 +14,7 @@ from multicast_harness._internal.scenario.unsupported import PARTITION
 from ..resolve.device_names import chassis_of, owner_of
 from ..resolve.names import ErrorCollector, Loc, Names
 from ..topology.aggregates import AggregateMember, Aggregates
-from ..topology.cables import describe_loop
 from ..topology.links import Cable, Impairments, describe_link, host_cables, link_cable, physical, resolve
-from ..topology.loops import find_loops
 from ..topology.network import PlannedNetwork
 from ..topology.vlans import report_unknown_switch
 from ..types.impairment import Impairment
@@ -470,13 +468,6 @@ class LinkSteps:
 
     def _oriented(self) -> tuple[Cable, ...]:
         return (*self._cables, *((b, a) for a, b in self._cables))
-
-    def check_loops_at_start(self) -> None:
-        """Report each loop in the initial topology as an error, for a caller that does not accept storms."""
-        closing = {self._network.links[number]: number for number in self._network.closing_links}
-        links = (link for link in self._network.links if link.up or link in closing)
-        for link, ring in find_loops(links).items() if closing else ():
-            self._errors.add(self._network.link_locs[closing[link]], describe_loop(ring))
 
     def start(self, speed: float) -> Iterator[tuple[Loc, Change]]:
         """Yield the changes that close the loops of the initial topology at time 0."""

@@ -236,12 +236,8 @@ class Plan:
             )
         return self._views[steps]
 
-    def links_at(self, at_s: float) -> tuple[PlanLink, ...]:
-        """Return those of the plan's ``links`` that exist at ``at_s``, whether they are up or down."""
-        return self.links_after(len(self.configure_steps_until(at_s)))
-
     def links_after(self, steps: int) -> tuple[PlanLink, ...]:
-        """Like ``links_at``, but for the state after a number of ``configure`` steps."""
+        """Return the ``links`` that exist after a number of ``configure`` steps, whether up or down."""
         if not self.states:
             return self.links
         state = self.states[steps]

@@ -12,7 +12,6 @@ from itertools import islice
 from pathlib import Path
 
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.collect.allowlists import scrub_hosts
 from multicast_harness._internal.diagnosis.corosync_settings import (
     corosync_settings,
     unloaded_settings,
@@ -23,7 +22,7 @@ from multicast_harness._internal.scenario.cluster_config import cmap, sections
 from multicast_harness._internal.scenario.cluster_config.corosync_safety import LAB_SETTINGS, classify_lines
 from multicast_harness._internal.scenario.cluster_config.editing import corosync_text
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION, OLD_TOKEN_MS
-from multicast_harness._internal.secrets import HIDDEN, scrub_configuration
+from multicast_harness._internal.secrets import FILE_FORMATS, HIDDEN, redact_settings
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
 from multicast_harness._internal.site.firewall import block_range, count_open_braces
@@ -159,7 +158,7 @@ def link_names(corosync: str) -> list[str]:
 def _hosts_entries(text: str) -> list[str]:
     """Return the lines of a hosts file without comments and hidden text."""
     entries = []
-    for line in scrub_hosts(text).splitlines():
+    for line in FILE_FORMATS["/etc/hosts"](text).splitlines():
         entry, *_ = re.split(rf"#|{HIDDEN}", line)
         entries.append(entry.strip())
     return entries
@@ -186,7 +185,7 @@ def _read_hosts(files: _DaemonFiles) -> None:
 
 def _read_corosync(files: _DaemonFiles, member: Member, major_version: int | None = None) -> None:
     """Store a corosync.conf that a lab may run and its key, or record why the file is not restored."""
-    text = scrub_configuration(member.text())
+    text = redact_settings(member.text())
     root = sections.parse(text, Path(member.name), [])
     settings = cmap.flatten(root)
     running = files.output("corosync-cmapctl")

@@ -38,10 +38,6 @@ class Timeline:
     tracks: tuple[Track, ...]
     clusters: tuple[TrackGroup, ...]
 
-    def track_for(self, node: str) -> Track | None:
-        """Return the timeline track (row) that shows a node. The track may be shared with other nodes."""
-        return next((track for track in self.tracks if node == track.lane or node in track.others), None)
-
 
 def timeline_of(story: RunTimeline, picture: Diagram) -> Timeline:
     """Lay out the HTML timeline of a run.

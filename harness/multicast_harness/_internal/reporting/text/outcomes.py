@@ -86,21 +86,16 @@ def _unreviewed(outcome: Outcome) -> tuple[Assumption, ...]:
     return outcome.open_assumptions if outcome.strict else outcome.assumptions_against("pass")
 
 
-def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False, same_as: str = "") -> str:
+def line(outcome: Outcome, *, colour: bool, all_assumptions: bool = False) -> str:
     """Return the summary line of a passing run, followed by the details that its author should check.
 
     Only ``all_assumptions`` adds the assumptions, and the notes of a fault, which restate its symptom.
-    ``same_as`` is a released parameter. It names an earlier result with the same assumptions, which are then
-    only counted.
     """
     summary = summary_line(
         outcome.plan, outcome.verdicts, colour=colour, real_s=outcome.real_s, backend=outcome.backend
     )
     compared = _compared(outcome)
     assumptions = _assumption_lines(outcome, {}, show_all=True) if all_assumptions else []
-    if same_as:
-        reference = f"this result depends on the same {counted(listed_assumptions(outcome))} as {same_as}"
-        assumptions = [*map(str, outcome.accepted), reference]
     below = (
         *(collect_notes(outcome.verdicts) if all_assumptions or not outcome.fault_cause else ()),
         *_review_lines(outcome),

@@ -18,7 +18,7 @@ from multicast_harness._internal.analysis.observations.model import (
     HostDisturbance,
     Record,
 )
-from multicast_harness._internal.analysis.observations.phrases import count, format_time, names
+from multicast_harness._internal.analysis.observations.phrases import format_time, names
 from multicast_harness._internal.analysis.observations.program_log import format_output, format_status
 from multicast_harness._internal.analysis.verdicts.host_load import describe_aborts
 from multicast_harness._internal.analysis.verdicts.judge import overall
@@ -28,6 +28,7 @@ from multicast_harness._internal.plan.relevance import depends_on_multicast
 from multicast_harness._internal.plan.resolve.device_names import owner_of
 from multicast_harness._internal.plan.types.model import Cast, PeerKind, Plan
 from multicast_harness._internal.plan.types.network_states import ChangedSetting
+from multicast_harness._internal.text import count
 from .conditions import conditions_of
 from .device_events import DeviceLogs
 from .model import Lane, LaneKind, RunTimeline, TimelineEvent, TimelineEventKind

@@ -13,7 +13,7 @@ from multicast_harness._internal.analysis.verdicts.model import Reception, Statu
 from multicast_harness._internal.analysis.verdicts.phrases import elapsed
 from multicast_harness._internal.plan.types.model import ExpectProgram, ExpectTables
 from multicast_harness._internal.text import join_names
-from .model import PairTimeline, ReceptionInterval, StateInterval
+from .model import PairTimeline, ReceptionInterval
 from .transitions import ReceptionChange
 
 _NUMBERED = re.compile(r"(.*?)([0-9]+)", re.ASCII)
@@ -46,30 +46,19 @@ def loss_of(pairs: Sequence[PairTimeline], turns: Iterable[ReceptionChange]) -> 
     return _later_loss(pairs, tuple(turn for turn in turns if turn.worse)) or _initial_loss(pairs)
 
 
-def headline(
-    verdicts: Sequence[Verdict],
-    loss: Loss | None,
-    wrong: Explanation | None,
-    known: Iterable[StateInterval] = (),
-) -> str:
+def headline(verdicts: Sequence[Verdict], loss: Loss | None, wrong: Explanation | None) -> str:
     """Return the headline of a run: the conclusion, followed by the cause if it is known.
 
     ``wrong`` is the explanation of the packet loss or of the failed expectation.
     """
     failed = next((verdict for verdict in verdicts if verdict.status is not Status.PASSED), None)
     if loss is not None and (wrong is None or wrong.stream == loss.pair.stream.partition(" (")[0]):
-        return f"{loss.text}." if wrong is None else f"{loss.text}. {reason(wrong, known)}"
+        return f"{loss.text}." if wrong is None else f"{loss.text}. {wrong.summary}"
     if failed is not None:
         return verdict_summary(failed)
     if verdicts and all(isinstance(verdict.expectation, ExpectProgram) for verdict in verdicts) and not loss:
         return "The programs behaved as expected."
     return "All members received every datagram." if loss is None else f"{loss.text}."
-
-
-def reason(found: Explanation, known: Iterable[StateInterval] = ()) -> str:
-    """Return the cause of a datagram's loss. ``known`` is ignored, and is accepted for compatibility."""
-    del known
-    return found.summary
 
 
 def verdict_summary(verdict: Verdict) -> str:

@@ -18,7 +18,7 @@ from multicast_harness._internal.engine.runner.events import Event, PhaseEntered
 from multicast_harness._internal.engine.runner.folder import is_locked
 from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.pool import Pool
-from multicast_harness._internal.engine.runner.session import RunRequest
+from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.plan.types.model import Plan
 from ..timeline.builder import build_timeline, timeline_from_history
 from ..timeline.model import RunTimeline

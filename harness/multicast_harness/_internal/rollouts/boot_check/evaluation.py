@@ -20,7 +20,7 @@ from multicast_harness._internal.changes.needs.catalogue import QUORUM, corosync
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.start_state.start_comparison import observed_pattern
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.site.scripts.boot_files import Reach
 from multicast_harness._internal.site.scripts.boot_software import is_in_known_folder
 from ..rehearsal.network import uses_multicast

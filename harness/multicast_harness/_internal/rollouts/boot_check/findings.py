@@ -20,7 +20,7 @@ from multicast_harness._internal.changes.change_check.needs_check import NeedCha
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.ingest.bundles.catalogue import file_kind
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.secrets.files import is_hook
 from ..procedures.ordering.kernel_state import NetworkChange
 from ..rehearsal.coverage import without_applied

@@ -22,7 +22,7 @@ from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.draft.fencing import StackSign
 from multicast_harness._internal.ingest.host_systems import deciding_sign
 from multicast_harness._internal.ingest.load import Site
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.secrets import HIDDEN, has_hidden_payload
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.host_settings.sysctl_files import (

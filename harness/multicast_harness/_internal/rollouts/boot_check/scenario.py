@@ -18,7 +18,7 @@ from multicast_harness._internal.ingest.site_network.meshes import mesh_pairs
 from multicast_harness._internal.ingest.site_network.wiring import Card
 from multicast_harness._internal.replica.lab_corosync import with_image
 from multicast_harness._internal.replica.linux_states import Section, format_commands
-from multicast_harness._internal.replica.site_replica import DEFAULT_MEMBERSHIP_S
+from multicast_harness._internal.replica.plans import DEFAULT_MEMBERSHIP_S
 from multicast_harness._internal.scenario.sections.nics import NIC_NAME
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.site.linux_commands import command

@@ -8,7 +8,7 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
 from multicast_harness._internal.changes.change_check.line_diff import MeasuredChange, Unverified
 from multicast_harness._internal.changes.change_check.rejections import Rejection
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.site.host_settings.sysctl_changes import SysctlChange, compare_sysctls
 from multicast_harness._internal.site.scripts.unit_changes import has_stopped, is_skipped, untested_properties
 from multicast_harness._internal.text import abbreviate

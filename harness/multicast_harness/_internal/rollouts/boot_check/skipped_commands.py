@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.change_check.hosts.boot_result import BootStage
 from multicast_harness._internal.changes.change_check.line_diff import Unverified
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.text import abbreviate
 from . import scripts
 from .command_trace import TracedFile

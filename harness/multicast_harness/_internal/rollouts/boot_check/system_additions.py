@@ -15,7 +15,7 @@ from multicast_harness._internal.ingest.configs.linux.compiled_rules import TOOL
 from multicast_harness._internal.ingest.host_systems import INTERFACES, host_system
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.node_firewalls.files import PROXMOX
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.site.host_files import HostFile
 from multicast_harness._internal.site.host_settings.tools import Tool
 from multicast_harness._internal.site.scripts.startup_lines import (

@@ -11,7 +11,7 @@ from multicast_harness._internal.changes.needs.balancing_bonds import balancing_
 from multicast_harness._internal.changes.needs.state import SiteState, cluster_nodes
 from multicast_harness._internal.engine.runner.retry import UNNOTICED_TOKEN_SHARE
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.reconvergence import reconvergence_assumptions
 from ..procedures.ordering.steps import Operation, RolloutStep, StepAction, perform

@@ -25,8 +25,8 @@ from multicast_harness._internal.errors import HostError, HostRefusedError, Rule
 from multicast_harness._internal.image_sources import ImageSource
 from multicast_harness._internal.plan.types.expected import ExpectQueries
 from multicast_harness._internal.replica.budget import OutOfTimeError
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.replica.trial_lab import StalledError
 from multicast_harness._internal.site.cluster import Program
 from multicast_harness._internal.text import join_names

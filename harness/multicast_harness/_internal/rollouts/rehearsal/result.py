@@ -26,7 +26,7 @@ from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.errors import ArgumentError, ExitCode
 from multicast_harness._internal.output import OutputKind, write_output_folder
 from multicast_harness._internal.replica.linux_states import Section
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.terminal import wrap_lines
 from multicast_harness._internal.testing.scenario_data import dump_scenario, with_auto_backend
 from multicast_harness._internal.text import count, join_names

@@ -9,7 +9,7 @@ from functools import cached_property
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.changes.needs.catalogue import QUORUM
 from multicast_harness._internal.changes.needs.delivery import Health
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.text import join_names
 from ..procedures.instructions.model import CommandBlock, Instructions
 from ..procedures.instructions.requirements import READ_BACK

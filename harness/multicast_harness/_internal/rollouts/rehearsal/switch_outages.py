@@ -20,7 +20,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
 from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
 from multicast_harness._internal.replica.linux_states import Section
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.site.port_trees import (
     PortTree,
     longest_root_delay_s,

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.replica.site_replica import SOURCE
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.devices import STANDARD_MTU
 from multicast_harness._internal.site.linux_commands import LinuxCommand, parse_command

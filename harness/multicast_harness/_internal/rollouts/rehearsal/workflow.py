@@ -25,8 +25,8 @@ from multicast_harness._internal.engine.runner.events import Event, Progress
 from multicast_harness._internal.errors import HarnessError, HostError
 from multicast_harness._internal.replica.budget import Budget
 from multicast_harness._internal.replica.lab_corosync import LabCorosync
+from multicast_harness._internal.replica.plans import SOURCE
 from multicast_harness._internal.replica.scenario_runs import ScenarioRuns
-from multicast_harness._internal.replica.site_replica import SOURCE
 from multicast_harness._internal.site.changes import UnknownNetwork
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.differences import with_resolved_names

@@ -30,7 +30,7 @@ from ..strict import Strict
 from .connections import Connects
 from .fencing import PauseSetting
 from .program_expectations import Exits, NeverPrints, Prints
-from .window import Window as Window  # noqa: PLC0414  re-exported
+from .window import Window
 
 
 def check_bounds(at_least: float | None, at_most: float | None) -> None:

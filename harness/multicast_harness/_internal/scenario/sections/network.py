@@ -37,7 +37,7 @@ from ..fields import (
     VlanId,
 )
 from ..strict import Strict
-from .firewall import Firewall as Firewall  # noqa: PLC0414  re-exported
+from .firewall import Firewall
 from .hosts import EmulatedHost
 from .links import IMPAIR_DESCRIPTION, IMPAIRMENT_HINTS, CableImpairments, SpanningTree
 from .linux import Init, Linux

@@ -21,9 +21,11 @@ from multicast_harness._internal.plan.types import expected
 from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.types.programs import ProgramCheck
 from multicast_harness._internal.reporting.text.terminal import render
-from multicast_harness._internal.scenario.loader import BASE, SUFFIX, LoadedVariant, load, revise_variant
+from multicast_harness._internal.scenario.file_names import SUFFIX
+from multicast_harness._internal.scenario.loader import LoadedVariant, load, revise_variant
 from multicast_harness._internal.scenario.model import Environment
 from multicast_harness._internal.scenario.source import APPENDED, Mapping, merge, parse, to_data
+from multicast_harness._internal.scenario.variant_merging import BASE
 from multicast_harness._internal.testing.scenario_data import BlockList, dump_scenario, with_auto_backend
 from multicast_harness._internal.testing.trial import duration
 from .baseline import run_baseline

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree as ET
 
-from multicast_harness._internal.reporting.html.target import OutputKind
+from multicast_harness._internal.output import OutputKind
 from multicast_harness._internal.reporting.text.assumptions import block
 from .record import RunResult
 

@@ -5,8 +5,8 @@ from ipaddress import IPv4Address
 import pytest
 from multicast_harness._internal.engine.common.probe_programs import KINDS
 from multicast_harness._internal.engine.netns.workloads.probe_output import ToolOutput
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     JoinRequest,
     OutputLine,

@@ -3,7 +3,6 @@
 import pytest
 from multicast_harness._internal.diagnosis import diagnose, verdict
 from multicast_harness._internal.diagnosis.fact_index import FactIndex
-from multicast_harness._internal.diagnosis.formatting import describe_fact
 from multicast_harness._internal.diagnosis.topics.firewall.firewalls import drops_cluster_traffic
 from multicast_harness._internal.facts import ClusterSeen, Family, Filtered, HostFilter
 from multicast_harness._internal.ingest.outputs.read import read
@@ -240,7 +239,7 @@ def test_listings_are_read_as_rules(how):
 def test_listing_without_interfaces_makes_drop_uncertain():
     (fact, *_) = read(listed("-L", rule=False)).facts
     assert (
-        describe_fact(fact)
+        fact.describe()
         == "may drop IGMP: -P INPUT DROP (iptables -L does not show interface matches without -v)"
     )
     assert diagnose((fact,)) == ()
@@ -360,7 +359,7 @@ def test_repeated_logged_packets_are_merged_into_one_fact():
         f"Mar 11 08:12:{at:02} hv2 kernel: x " + LOGGED.format("eno2", "224.0.0.1", 2) for at in range(60)
     ]
     (fact,) = read("\n".join(lines)).facts
-    assert describe_fact(fact).endswith("PROTO=2 on eno2, 60 times")
+    assert fact.describe().endswith("PROTO=2 on eno2, 60 times")
 
 
 CLOSED = "-P INPUT ACCEPT\n-P OUTPUT DROP\n-A OUTPUT -o lo -j ACCEPT\n-A OUTPUT -p tcp -j ACCEPT\n"

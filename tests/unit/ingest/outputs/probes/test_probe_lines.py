@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstParser,
@@ -19,7 +20,6 @@ from multicast_harness._internal.net.protocols.probes.output_lines import (
     SsmpingParser,
     WaitingForPeer,
 )
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
 
 SAMPLES = Path(__file__).parents[1] / "samples"
 

@@ -10,8 +10,9 @@ from multicast_harness._internal.net.protocols.firewall.frames import udp_packet
 from multicast_harness._internal.net.protocols.firewall.host import HostFirewall, problems
 from multicast_harness._internal.net.protocols.firewall.outcomes import FlowContext, exact_verdict, outcome
 from multicast_harness._internal.net.protocols.firewall.packet import Direction, Packet
-from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset, nft_ruleset
+from multicast_harness._internal.net.protocols.firewall.pasted import iptables_ruleset, nft_tables
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
+from multicast_harness._internal.net.protocols.firewall.ruleset import Ruleset
 
 QUERY = Packet(
     protocol=2, source=ip_address("10.0.0.9"), destination=ip_address("224.0.0.1"), message_type=0x11, size=32
@@ -125,7 +126,7 @@ def test_unsupported_match_makes_outcome_unknown_only_if_decisive(rules, passes)
 )
 def test_nft_rules_determine_outcome(rule, passes):
     text = f"table inet f {{\nchain c {{\ntype filter hook input priority 0; policy drop;\n{rule}\n}}\n}}\n"
-    assert outcome(nft_ruleset(text), QUERY).passes is passes
+    assert outcome(Ruleset(nft_tables(text)), QUERY).passes is passes
 
 
 @pytest.mark.parametrize(

@@ -6,9 +6,9 @@ import errno
 from ipaddress import ip_address
 
 import pytest
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.discovery import Discovery, DiscoveryConfig
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     Endpoint,
     IncomingDatagram,

@@ -9,10 +9,10 @@ from ipaddress import IPv4Address
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.omping import Omping, OmpingConfig, Peer
 from multicast_harness._internal.net.protocols.probes.omping_remote import ALLOWANCE_BYTES
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     Endpoint,
     IncomingDatagram,

@@ -3,6 +3,7 @@
 from ipaddress import IPv4Address, IPv6Address
 
 import pytest
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.omping import (
     OmpingConfig,
     OmpingRole,
@@ -10,7 +11,6 @@ from multicast_harness._internal.net.protocols.probes.omping import (
     TransportMethod,
 )
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     Endpoint,
     JoinRequest,

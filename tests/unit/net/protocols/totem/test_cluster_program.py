@@ -3,8 +3,8 @@
 from ipaddress import IPv4Address
 
 import pytest
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     Endpoint,
     IncomingDatagram,
     JoinRequest,
@@ -100,7 +100,7 @@ def test_single_node_forms_ring_and_announces_leave():
 
 def test_long_messages_are_fragmented_and_reassembled():
     data = bytes(range(256)) * 30
-    size = payload_capacity(1500, 4)
+    size = payload_capacity(1500)
     packets = list(fragment(data, size))
     assert len(packets) == 6
     assert max(map(len, packets)) + totem.MULTICAST_HEADER + 28 == 1483  # as captured from corosync 3.1.7

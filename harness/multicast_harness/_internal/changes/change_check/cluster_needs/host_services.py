@@ -11,10 +11,10 @@ from multicast_harness._internal.changes.needs.filters.remote_access import REMO
 from multicast_harness._internal.changes.needs.state import SiteState, parse_address
 from multicast_harness._internal.ingest.address_references import setting_files
 from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.host_service_files import (
     DNS_PORT,
     ServerList,
-    etc_path,
     read_server_list,
     service_port,
     used_servers,

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 
 from multicast_harness._internal.ingest.bundles import Member
 from multicast_harness._internal.ingest.bundles.inert_files import is_inert
-from multicast_harness._internal.ingest.host_service_files import etc_path
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.unrelated_files import places_of
 from ..inputs.unrelated_changes import Entry, all_entries, is_same

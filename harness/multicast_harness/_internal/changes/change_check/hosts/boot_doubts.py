@@ -16,11 +16,12 @@ from multicast_harness._internal.changes.needs.crossings import ProvenPaths
 from multicast_harness._internal.changes.needs.evidence import is_same_host
 from multicast_harness._internal.changes.needs.multicast import MulticastDelivery
 from multicast_harness._internal.ingest.bundles.etc_files import writes_network_settings
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.configs.base.line_coverage import LineStatus
 from multicast_harness._internal.ingest.configs.hooks import hooks_by_line
 from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.file_parser import FileStatus, InputFile
-from multicast_harness._internal.ingest.host_service_files import enables_front_end, etc_path
+from multicast_harness._internal.ingest.host_service_files import enables_front_end
 from multicast_harness._internal.ingest.host_systems import host_system
 from multicast_harness._internal.ingest.included_rules import INCLUDED_FILE
 from multicast_harness._internal.ingest.load import Site

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.file_parser import InputFile
-from multicast_harness._internal.ingest.host_service_files import etc_path, only_tunes_kernel
+from multicast_harness._internal.ingest.host_service_files import only_tunes_kernel
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.site.host_settings.sysctl_changes import can_pass_boot

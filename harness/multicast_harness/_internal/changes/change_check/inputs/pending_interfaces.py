@@ -13,8 +13,8 @@ from dataclasses import replace
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.ingest.address_references import lines_matching
 from multicast_harness._internal.ingest.bundles import Member
+from multicast_harness._internal.ingest.bundles.service_files import etc_path
 from multicast_harness._internal.ingest.file_parser import digest_of
-from multicast_harness._internal.ingest.host_service_files import etc_path
 from multicast_harness._internal.ingest.host_systems import INTERFACES, is_proxmox
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import read_text

@@ -325,7 +325,7 @@ def _is_filter_simulated(switch: SwitchChange, port: Port, *, has_workload: bool
 def _vlan_hint(switch: SwitchChange, port: Port) -> str:
     """Return a hint if only the guess about the cluster's VLAN keeps a filter from being simulated."""
     if _leads_to_node(switch, port) and switch.inventory.is_vlan_guessed:
-        return "; specify the cluster's VLAN with --vlan"
+        return "; specify the cluster's VLAN with --only-vlan"
     return ""
 
 

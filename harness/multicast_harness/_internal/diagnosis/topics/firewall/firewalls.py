@@ -27,7 +27,7 @@ from multicast_harness._internal.facts import (
 from multicast_harness._internal.facts.canonical import parse_ip_address
 from multicast_harness._internal.facts.firewall import FirewallRules
 from multicast_harness._internal.net.protocols.firewall.outcomes import Extent, TooManyRulesError
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.site.flows import FlowOrigin
 from ..hosts.endpoints import flow_endpoints
 from .flows import DEFAULT_FLOWS, HostFlow, cluster_interfaces

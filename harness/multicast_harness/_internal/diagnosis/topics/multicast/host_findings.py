@@ -31,7 +31,7 @@ from multicast_harness._internal.facts import (
 )
 from multicast_harness._internal.facts.canonical import is_loopback
 from multicast_harness._internal.facts.names import join_names
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from ..firewall.firewall_advice import with_advice
 from ..firewall.firewalls import drops_cluster_traffic, host_filters, is_superseded
 from ..firewall.flows import cluster_interfaces

@@ -27,7 +27,7 @@ from multicast_harness._internal.facts.patterns import (
     LossShape,
 )
 from multicast_harness._internal.net.addresses import try_parse
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 
 _SSM = IPv4Network("232.0.0.0/8")
 _LOCAL = IPv4Network("224.0.0.0/24")

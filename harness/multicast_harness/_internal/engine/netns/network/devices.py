@@ -261,10 +261,6 @@ class Devices:
                 return index_of(self._plan.host(host))
         return self._fabric.host_index(host)
 
-    def enter_switch(self, name: str) -> AbstractContextManager[None]:
-        """Return a context manager that enters a switch's network namespace."""
-        return inside(self._fabric.switch_fd(name))
-
     def link_interface(self, switch: str, port: str) -> tuple[int, str]:
         """Return the namespace descriptor and the name of the interface that carries a switch port's frames
         for one VLAN.

@@ -13,6 +13,7 @@ from ipaddress import ip_address
 from typing import assert_never
 
 from multicast_harness._internal.engine.common.probe_programs import installed_program
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstStatistics,
@@ -25,7 +26,6 @@ from multicast_harness._internal.net.protocols.probes.output_lines import (
     WaitingForPeer,
 )
 from multicast_harness._internal.net.protocols.probes.program import (
-    AnswerCast,
     AnswerReceived,
     Event,
     JoinRequest,

@@ -79,14 +79,13 @@ Abbreviations occur only in commands that were typed by hand.
 """
 
 
-def statements(ledger: LineCoverage, *, negation: str = "no") -> tuple[Statement, ...]:
+def statements(coverage: LineCoverage, *, negation: str = "no") -> tuple[Statement, ...]:
     """Parse a Cisco-style configuration and return its top-level statements with their nested statements."""
-    # The extension API has released the name of the first parameter.
-    kept = tuple(_settings(ledger))
+    kept = tuple(_settings(coverage))
     flat = not any(line.text[:1].isspace() for line in kept)
     found: list[Statement] = []
     above: list[tuple[int, Statement]] = []
-    exits = [line.number for line in reversed(ledger.lines) if flat and line.text.strip() == "exit"]
+    exits = [line.number for line in reversed(coverage.lines) if flat and line.text.strip() == "exit"]
     for line in kept:
         while exits and exits[-1] < line.number:
             exits.pop()
@@ -98,7 +97,7 @@ def statements(ledger: LineCoverage, *, negation: str = "no") -> tuple[Statement
             is_global = _BEGINS.match(text) and not statement.is_no
             indent = int(bool(_WITHIN.match(text)) or (flat and not is_global))
         nest(found, above, statement, indent)
-    record(ledger, found, negation)
+    record(coverage, found, negation)
     return tuple(found)
 
 

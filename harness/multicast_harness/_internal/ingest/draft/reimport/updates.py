@@ -54,17 +54,6 @@ class ScenarioUpdate:
     differences: tuple[Assumption, ...]
 
 
-def update_scenario(before: str, draft: Draft) -> str | None:
-    """Return the text of a scenario with updated switches and assumptions.
-
-    Return None if the scenario cannot be updated.
-    """
-    try:
-        return merge_draft(before, draft, _UNNAMED).text
-    except ScenarioError:
-        return None
-
-
 def merge_draft(
     before: str,
     draft: Draft,

@@ -21,6 +21,7 @@ from multicast_harness._internal.facts import (
     Place,
     ProbeFigures,
 )
+from multicast_harness._internal.net.protocols.probes.cast import AnswerCast
 from multicast_harness._internal.net.protocols.probes.output_lines import (
     JoinEvent,
     McFirstParser,
@@ -34,7 +35,6 @@ from multicast_harness._internal.net.protocols.probes.output_lines import (
     SsmpingParser,
     WaitingForPeer,
 )
-from multicast_harness._internal.net.protocols.probes.program import AnswerCast
 from ..base.output_format import Block, OutputFormat, ParseContext, parse_float
 from ..base.text import Line
 from .omping_boundaries import find_output_starts

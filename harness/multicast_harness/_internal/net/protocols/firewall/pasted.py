@@ -80,13 +80,8 @@ def iptables_tables(tool: str, lines: Iterable[str]) -> Tables:
     return parse_rules(tool, lines).tables
 
 
-def nft_ruleset(text: str) -> Ruleset:
-    """Parse the output of ``nft list ruleset``. Raises UnsupportedRuleError if it is not a ruleset."""
-    return Ruleset(nft_tables(text))
-
-
 def nft_tables(text: str) -> Tables:
-    """Like ``nft_ruleset``, but return the tables."""
+    """Parse the output of ``nft list ruleset``. Raises UnsupportedRuleError if it is not a ruleset."""
     return parse_rules("nft", [text]).tables
 
 

@@ -14,15 +14,8 @@ from dataclasses import replace
 from multicast_harness._internal.net.wire import knet
 from multicast_harness._internal.net.wire.knet import Data
 from multicast_harness._internal.net.wire.malformed import Malformed
-from ..probes.program import (
-    AnswerCast,
-    Effect,
-    Endpoint,
-    IncomingDatagram,
-    NetworkChanged,
-    SocketSpec,
-    Transmit,
-)
+from ..probes.cast import AnswerCast
+from ..probes.program import Effect, Endpoint, IncomingDatagram, NetworkChanged, SocketSpec, Transmit
 from .config import ROUNDING_S, TICK_S, KnetConfig, LinkPolicy, last_tick_until
 from .events import LinkChanged
 from .link import Link

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from multicast_harness._internal.net.wire.discovery import DiscoveryMessage, pack, parse
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.membership import Address
+from .cast import AnswerCast
 from .program import (
-    AnswerCast,
     AnswerReceived,
     Effect,
     Endpoint,

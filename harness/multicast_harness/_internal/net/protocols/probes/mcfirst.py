@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from .cast import AnswerCast
 from .kernel_errors import socket_error_lines
 from .program import (
-    AnswerCast,
     AnswerReceived,
     Effect,
     IncomingDatagram,

@@ -24,13 +24,13 @@ from enum import Enum
 from multicast_harness._internal.net.wire import omping
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.omping import Message, MessageType, Option, Prefix
+from .cast import AnswerCast
 from .errors import linux_error
 from .omping_config import OmpingConfig, OmpingRole, Peer, TransportMethod
 from .omping_remote import Remote, Stage
 from .omping_server import Server
 from .omping_text import ALL_SENT, NUMBERS_EXHAUSTED, STOPPED_BY_SERVER, VERSION_RECEIVED, WAITING, Lines
 from .program import (
-    AnswerCast,
     AnswerReceived,
     Effect,
     IncomingDatagram,

@@ -10,8 +10,9 @@ import math
 from array import array
 from enum import Enum
 
+from .cast import AnswerCast
 from .omping_config import OmpingConfig, Peer
-from .program import AnswerCast, Endpoint, PeerStatistics
+from .program import Endpoint, PeerStatistics
 
 ALLOWANCE_BYTES = 256
 """The number of bytes by which omping's unicast traffic to a configured peer may exceed the traffic from that

@@ -7,9 +7,10 @@ of -2147483648 %, whereas this implementation prints 0 %.
 from __future__ import annotations
 
 from multicast_harness._internal.net.wire.membership import Address
+from .cast import AnswerCast
 from .omping_config import TransportMethod
 from .omping_remote import AnswerCounters, Remote
-from .program import AnswerCast, OutputLine
+from .program import OutputLine
 
 WAITING = "waiting for response msg"
 STOPPED_BY_SERVER = "server told us to stop"

@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from .program import AnswerCast
+from .cast import AnswerCast
 
 _MS = 1000.0
 

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from multicast_harness._internal.net.wire.membership import Address
-from .cast import AnswerCast as AnswerCast  # noqa: PLC0414  part of this interface
+from .cast import AnswerCast
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

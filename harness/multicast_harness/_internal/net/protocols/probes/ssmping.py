@@ -17,9 +17,9 @@ from multicast_harness._internal.net.wire import ssmping
 from multicast_harness._internal.net.wire.malformed import Malformed
 from multicast_harness._internal.net.wire.membership import Address
 from multicast_harness._internal.net.wire.ssmping import Echo
+from .cast import AnswerCast
 from .kernel_errors import socket_error_lines
 from .program import (
-    AnswerCast,
     AnswerReceived,
     Effect,
     Endpoint,

@@ -10,7 +10,8 @@ from __future__ import annotations
 import math
 
 from multicast_harness._internal.net.wire.membership import Address
-from .program import AnswerCast, PeerStatistics
+from .cast import AnswerCast
+from .program import PeerStatistics
 
 _DUPLICATE_WINDOW = 100
 """The size of the table that detects duplicate answers.

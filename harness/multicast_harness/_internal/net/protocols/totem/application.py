@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from multicast_harness._internal.net.wire.membership import Address
-from ..probes.program import AnswerCast, AnswerReceived, Event, PeerStatistics, RequestSentToAll
+from ..probes.cast import AnswerCast
+from ..probes.program import AnswerReceived, Event, PeerStatistics, RequestSentToAll
 from .effects import Delivered
 from .effects import Effect as RingEffect
 from .node import TotemNode

@@ -32,12 +32,12 @@ its votes are counted, however small the application's messages are. The size wa
 """
 
 
-def payload_capacity(net_mtu: int, version: int = 4) -> int:  # noqa: ARG001  a released argument
+def payload_capacity(net_mtu: int) -> int:
     """Return the number of message bytes that fit in one packet.
 
     Space is reserved for two Totem headers, because a message that is retransmitted in a new ring is wrapped
     in a second header. Corosync 3.1 reserves no space for the IP and UDP headers, so the result is the same
-    for each IP ``version``.
+    for IPv4 and IPv6.
     """
     headers = 2 * MULTICAST_HEADER + _HEAD.size + _LENGTH.size
     return max(1, net_mtu - headers)

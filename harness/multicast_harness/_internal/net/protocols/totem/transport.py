@@ -12,7 +12,8 @@ from dataclasses import replace
 from typing import Protocol
 
 from multicast_harness._internal.net.wire.membership import Address
-from ..probes.program import AnswerCast, Effect, Endpoint, IncomingDatagram, JoinRequest, SocketSpec, Transmit
+from ..probes.cast import AnswerCast
+from ..probes.program import Effect, Endpoint, IncomingDatagram, JoinRequest, SocketSpec, Transmit
 from .group import message_port
 
 _UNICAST_HOPS = 64
