@@ -98,6 +98,18 @@ def test_fields_with_defaults_are_optional(tmp_path):
     assert read(path) == (SENT,)
 
 
+def test_integer_in_a_float_field_is_read_as_a_float(tmp_path):
+    (tmp_path / FILE_NAME).write_text('{"t":"acted","at_s":1,"text":"x"}\n')
+    (step,) = read(tmp_path)
+    assert type(step.at_s) is float
+
+
+def test_lone_surrogate_and_infinity_round_trip(tmp_path):
+    step = StepExecuted(at_s=float("inf"), text="caf\udce9", devices=("\udce9",))
+    write(tmp_path / FILE_NAME, step)
+    assert read(tmp_path) == (step,)
+
+
 def test_old_records_default_to_igmp_and_any_source(tmp_path):
     (tmp_path / FILE_NAME).write_text(
         '{"t":"igmp","at_s":1.0,"switch":"sw1","port":"p1","what":"query","source":"10.77.0.9"}\n'
@@ -180,6 +192,30 @@ DAMAGE = {
     "counters": (
         '{"t":"ended","at_s":1,"status":"complete","counters":{"a":"b"}}',
         "invalid field 'counters' in a record of type 'ended': expected a mapping of names to integers",
+    ),
+    "boolean for an integer": (
+        '{"t":"boot-finished","at_s":1,"host":"n1","boot":true}',
+        "invalid field 'boot' in a record of type 'boot-finished': expected an integer, got True",
+    ),
+    "float for an integer": (
+        '{"t":"boot-finished","at_s":1,"host":"n1","boot":1.0}',
+        "invalid field 'boot' in a record of type 'boot-finished': expected an integer, got 1.0",
+    ),
+    "integer for a boolean": (
+        '{"t":"reassembly","at_s":1,"host":"n1","version":4,"full":1}',
+        "invalid field 'full' in a record of type 'reassembly': expected true or false, got 1",
+    ),
+    "string in a list of integers": (
+        '{"t":"sockets","at_s":1,"host":"n1","previous_s":0,"ports":["5405"]}',
+        "invalid field 'ports' in a record of type 'sockets': expected a list of integers, got ['5405']",
+    ),
+    "mapping for a cause": (
+        '{"t":"mode","at_s":1,"switch":"sw1","snooping":true,"unregistered":"flood","cause":{}}',
+        "invalid field 'cause' in a record of type 'mode': expected a string, got {}",
+    ),
+    "surrogate in a field name": (
+        r'{"t":"acted","at_s":1,"text":"x","\udc80":1}',
+        r"unknown field '\udc80' in a record of type 'acted'",
     ),
     "bytes": ("\xff", "invalid record: "),
 }

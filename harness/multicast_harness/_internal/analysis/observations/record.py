@@ -10,12 +10,11 @@ from __future__ import annotations
 import json
 import os
 import time
-import typing
-from collections.abc import Callable, Mapping
-from dataclasses import MISSING, dataclass, fields
+from dataclasses import MISSING, fields
+from functools import cache
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Self
+from typing import TYPE_CHECKING, Annotated, Any, NotRequired, Self, cast, get_type_hints
 
 from multicast_harness._internal.errors import Problem, ScenarioError, write_error
 from multicast_harness._internal.net.protocols.causes import TableChangeCause
@@ -63,6 +62,9 @@ from .model import (
 from .multicast import FiltersSeen, FlowSeen, SocketsSeen
 from .program_records import ProgramExited, ProgramOutput, ProgramStarted, SignalIncomplete
 from .stored_causes import stored_sentence
+
+if TYPE_CHECKING:
+    from pydantic import TypeAdapter, ValidationError
 
 KINDS: dict[str, type[Record]] = {
     "started": Started,
@@ -115,6 +117,7 @@ KINDS: dict[str, type[Record]] = {
     "ended": Ended,
 }
 """The record classes, keyed by the short name that identifies each class in ``run.jsonl``."""
+_KIND_NAMES = {record_type: kind for kind, record_type in KINDS.items()}
 FILE_NAME = "run.jsonl"
 FLUSH_EVERY_S = 0.1
 """The interval, in seconds, between flushes of the record buffer.
@@ -124,6 +127,20 @@ The interval is checked only when a record is written.
 _MAX_BUFFERED_LINES = 4096
 _BINARY: int = getattr(os, "O_BINARY", 0)
 """The ``os.open`` flag that prevents Windows from translating line endings."""
+_EXPECTED_VALUES: dict[Any, str] = {
+    str: "a string",
+    TableChangeCause: "a string",
+    int: "an integer",
+    int | None: "an integer",
+    float: "a number",
+    float | None: "a number",
+    bool: "true or false",
+    bool | None: "true or false",
+    tuple[str, ...]: "a list of names",
+    tuple[int, ...]: "a list of integers",
+    dict[str, int]: "a mapping of names to integers",
+}
+"""Descriptions of the valid JSON values for error messages, keyed by the type of the field."""
 
 
 def _encode_cause(value: object) -> str:
@@ -134,6 +151,11 @@ def _encode_cause(value: object) -> str:
 
 _ENCODE = json.JSONEncoder(separators=(",", ":"), check_circular=False, default=_encode_cause).encode
 _DECODE = json.JSONDecoder().decode
+
+
+@cache
+def _field_names(kind: str) -> tuple[str, ...]:
+    return tuple(field.name for field in fields(KINDS[kind]))
 
 
 class Recorder:
@@ -155,9 +177,9 @@ class Recorder:
 
     def write(self, record: Record) -> None:
         """Append one record."""
-        form = _form_of(type(record))
-        line = {"t": form.kind}
-        for name in form.names:
+        kind = _KIND_NAMES[type(record)]
+        line = {"t": kind}
+        for name in _field_names(kind):
             line[name] = getattr(record, name)
         self._lines.append(_ENCODE(line))
         if (
@@ -253,105 +275,31 @@ def _is_whole(line: bytes) -> bool:
     return True
 
 
-# --- the form of each record ------------------------------------------------------------------------------
+@cache
+def _adapter(kind: str) -> TypeAdapter[dict[str, Any]]:
+    """Build the adapter that validates the JSON fields of a record type and converts them to field values.
 
-Convert = Callable[[Any], Any]
-"""Converts JSON data to a field value. Raises TypeError if the data has the wrong type."""
+    The adapter validates a TypedDict, because strict mode accepts only an instance for a dataclass. Its input
+    comes from ``json``, because pydantic's parser rejects the lone surrogates that the writer can store.
+    """
+    # A lab process only writes records, and must not pay for these imports.
+    from pydantic import AfterValidator, ConfigDict, Strict, TypeAdapter, with_config  # noqa: PLC0415
+    from typing_extensions import TypedDict  # noqa: PLC0415  pydantic requires it before Python 3.12
 
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class _Form:
-    """Describes how one record class is serialised in ``run.jsonl``."""
-
-    kind: str
-    make: type[Record]
-    names: tuple[str, ...]
-    converts: Mapping[str, Convert]
-    required: frozenset[str]
-
-
-def _exactly(kind: type) -> Convert:
-    def convert(value: Any) -> Any:
-        if type(value) is not kind:
-            raise TypeError(f"expected {_TYPE_NAMES[kind]}, got {value!r}")
-        return value
-
-    return convert
-
-
-def _number(value: Any) -> float:
-    if type(value) is float:
-        return value
-    if type(value) is int:
-        return float(value)
-    raise TypeError(f"expected a number, got {value!r}")
-
-
-def _names(value: Any) -> tuple[str, ...]:
-    if type(value) is not list or not all(type(item) is str for item in value):
-        raise TypeError(f"expected a list of names, got {value!r}")
-    return tuple(value)
-
-
-def _integers(value: Any) -> tuple[int, ...]:
-    if type(value) is not list or not all(type(item) is int for item in value):
-        raise TypeError(f"expected a list of integers, got {value!r}")
-    return tuple(value)
-
-
-def _counters(value: Any) -> dict[str, int]:
-    if type(value) is not dict or not all(type(item) is int for item in value.values()):
-        raise TypeError(f"expected a mapping of names to integers, got {value!r}")
-    return value
-
-
-def _or_none(convert: Convert) -> Convert:
-    return lambda value: None if value is None else convert(value)
-
-
-_text = _exactly(str)
-
-
-def _cause(value: Any) -> TableChangeCause:
-    return parse_cause(_text(value))
-
-
-_TYPE_NAMES: dict[type, str] = {str: "a string", int: "an integer", bool: "true or false"}
-_CONVERTS: dict[Any, Convert] = {
-    **{kind: _exactly(kind) for kind in _TYPE_NAMES},
-    float: _number,
-    bool | None: _or_none(_exactly(bool)),
-    int | None: _or_none(_exactly(int)),
-    float | None: _or_none(_number),
-    tuple[str, ...]: _names,
-    tuple[int, ...]: _integers,
-    dict[str, int]: _counters,
-    TableChangeCause: _cause,
-}
-
-
-_FORMS: dict[type[Record], _Form] = {}
-"""A cache of the serialisation formats of the record classes that have been written or read so far."""
-
-
-def _form_of(record: type[Record]) -> _Form:
-    if (known := _FORMS.get(record)) is None:
-        known = _FORMS[record] = _form(record)
-    return known
-
-
-def _form(record: type[Record]) -> _Form:
-    hints = typing.get_type_hints(record)
-    own = fields(record)
-    return _Form(
-        kind=next(kind for kind, record_type in KINDS.items() if record_type is record),
-        make=record,
-        names=tuple(field.name for field in own),
-        converts={field.name: _CONVERTS[hints[field.name]] for field in own},
-        required=frozenset(
-            field.name for field in own if field.default is MISSING and field.default_factory is MISSING
-        ),
-    )
+    stored_types = {
+        tuple[str, ...]: Annotated[tuple[str, ...], Strict(False)],
+        tuple[int, ...]: Annotated[tuple[int, ...], Strict(False)],
+        TableChangeCause: Annotated[str, AfterValidator(parse_cause)],
+    }
+    hints = get_type_hints(KINDS[kind])
+    annotations = {}
+    for field in fields(KINDS[kind]):
+        annotation = stored_types.get(hints[field.name], hints[field.name])
+        is_required = field.default is MISSING and field.default_factory is MISSING
+        annotations[field.name] = annotation if is_required else NotRequired[annotation]
+    stored_fields = TypedDict(kind, annotations)  # type: ignore[misc]
+    make_strict = with_config(ConfigDict(strict=True, extra="forbid"))
+    return TypeAdapter(cast("Any", make_strict(stored_fields)))
 
 
 def _record(file: Path, number: int, line: bytes) -> Record:
@@ -363,21 +311,30 @@ def _record(file: Path, number: int, line: bytes) -> Record:
         raise _damaged(file, number, 'invalid record: expected a JSON object with a "t" field')
     if kind not in KINDS:
         raise _damaged(file, number, f"unknown record type {kind!r}; valid types: {', '.join(KINDS)}")
-    form = _form_of(KINDS[kind])
-    converts = form.converts
+    adapter = _adapter(kind)
     try:
-        for name, value in data.items():
-            data[name] = converts[name](value)
-    except KeyError as error:
-        raise _damaged(file, number, f"unknown field {error} in a record of type {kind!r}") from error
-    except TypeError as error:
-        raise _damaged(
-            file, number, f"invalid field {name!r} in a record of type {kind!r}: {error}"
-        ) from error
-    if not form.required <= data.keys():
-        missing = ", ".join(name for name in form.names if name in form.required and name not in data)
-        raise _damaged(file, number, f"a record of type {kind!r} is missing required fields: {missing}")
-    return form.make(**data)
+        values = adapter.validate_python(data)
+    except ValueError as error:  # the base class of ValidationError, which needs no import of pydantic
+        message = _format_error(kind, data, error)  # type: ignore[arg-type]
+        raise _damaged(file, number, message) from error
+    return KINDS[kind](**values)
+
+
+def _format_error(kind: str, data: dict[str, Any], error: ValidationError) -> str:
+    """Describe the first unknown or invalid field of a record, or else all of its missing fields."""
+    missing = []
+    for detail in error.errors():
+        if not detail["loc"]:  # pydantic cannot locate a field whose name is not valid Unicode
+            return f"unknown field {detail['input']!r} in a record of type {kind!r}"
+        name = str(detail["loc"][0])
+        if detail["type"] == "extra_forbidden":
+            return f"unknown field {name!r} in a record of type {kind!r}"
+        if detail["type"] != "missing":
+            expected = _EXPECTED_VALUES.get(get_type_hints(KINDS[kind])[name], "a valid value")
+            reason = f"expected {expected}, got {data[name]!r}"
+            return f"invalid field {name!r} in a record of type {kind!r}: {reason}"
+        missing.append(name)
+    return f"a record of type {kind!r} is missing required fields: {', '.join(missing)}"
 
 
 def _damaged(file: Path, line: int, message: str) -> ScenarioError:
