@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from dataclasses import dataclass, fields
 
 NO_FENCING = "none"
@@ -20,29 +19,6 @@ FLAGS = {
     "multicast": "--multicast",
 }
 """The command-line flag of each option. The keys are also the parameter names of the Python API."""
-PLATFORM_PROFILES = {
-    "aos-cx": "aruba-cx",
-    "arista-eos": "arista",
-    "cisco-ios": "cisco-catalyst",
-    "cisco-sg": "cisco-sg300",
-    "dell-os9": "dell-force10",
-    "fastiron": "brocade-icx",
-    "fastpath": "netgear-m4300",
-    "junos": "juniper-ex",
-    "junos-els": "juniper-els",
-    "openvswitch": "ovs",
-    "procurve": "hp-procurve-data-driven",
-    "routeros": "mikrotik",
-}
-"""The platforms with two names: the name of the configuration format, and that of the switch profile."""
-
-
-def resolve_platform(name: str, known: Collection[str]) -> str:
-    """Return the spelling of a platform's name that ``known`` contains, or else the unchanged name."""
-    for spellings in PLATFORM_PROFILES.items():
-        if name in spellings and name not in known:
-            return next((spelling for spelling in spellings if spelling in known), name)
-    return name
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

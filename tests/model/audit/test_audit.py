@@ -18,9 +18,9 @@ from multicast_harness._internal.search.audit.model import (
     RemedyKind,
     Severity,
 )
+from multicast_harness._internal.search.audit.reduction import read_site
 from multicast_harness._internal.search.audit.remedies import Adviser
 from multicast_harness._internal.search.audit.run import audit
-from multicast_harness._internal.search.audit.site import read_site
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 
 SWITCHES = "switches: {sw: {count: 2, profile: class-d}}"

@@ -9,8 +9,8 @@ from multicast_harness._internal.ingest.load import load_site
 from multicast_harness._internal.ingest.valid_draft import draft_site
 from multicast_harness._internal.scenario.loader import load
 from multicast_harness._internal.scenario.variant_merging import BASE
+from multicast_harness._internal.search.audit.reduction import read_site
 from multicast_harness._internal.search.audit.run import audit
-from multicast_harness._internal.search.audit.site import read_site
 
 from tests.recordings import extract
 

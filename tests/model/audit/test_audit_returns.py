@@ -8,7 +8,8 @@ from multicast_harness._internal.cli import execute
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.plan.build import build
 from multicast_harness._internal.scenario.loader import load
-from multicast_harness._internal.search.audit.model import AuditStatus, FailureKind, Severity
+from multicast_harness._internal.search.audit.failure_types import FailureKind
+from multicast_harness._internal.search.audit.model import AuditStatus, Severity
 from multicast_harness._internal.search.audit.run import audit
 
 from tests.model.audit.catalyst_site import CATALYST, COROSYNC, FAST, HOST, NODE, PORT

@@ -25,7 +25,7 @@ from multicast_harness._internal.cli.shared.value_types import Duration, Platfor
 from multicast_harness._internal.collect.arguments import parse_arguments
 from multicast_harness._internal.errors import ExitCode
 from multicast_harness._internal.ingest.configs.read import PLATFORMS
-from multicast_harness._internal.site_options import PLATFORM_PROFILES
+from multicast_harness._internal.platform_names import PLATFORM_PROFILES
 
 
 @dataclass(frozen=True)

@@ -4,7 +4,7 @@ from ipaddress import ip_address
 
 import pytest
 from multicast_harness._internal.rollouts.rehearsal.host_links import host_table
-from multicast_harness._internal.site.host_files import effective_entries
+from multicast_harness._internal.site.etc_hosts import effective_entries
 
 from support.sites.rehearsed_hosts import linux_bridge, parse_host, stanza
 

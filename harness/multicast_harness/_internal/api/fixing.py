@@ -23,6 +23,7 @@ from ..errors import HostError
 from ..plan.build import build
 from ..plan.relevance import relevant_assumptions
 from ..plan.types.model import Plan
+from ..platform_names import resolve_platform
 from ..scenario.loader import LoadedVariant
 from ..scenario.model import VariantRole
 from ..search.fix.result import FixResult, LabProof
@@ -36,7 +37,6 @@ from ..search.fix.search import (
     predicted_status,
 )
 from ..search.fix.side_effects import unproven_effects
-from ..site_options import resolve_platform
 from .scenarios import Source, check_backend, plan_of, variant_of
 
 _EXPECTS_FAULT = (

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from ..engine.common.inspection import HostInspector, inspected_hosts
 from ..plan.types.model import Plan
+from ..site_tools import load_inspector
 
 if TYPE_CHECKING:
     from ..analysis.explanation.lab_hosts.passages import Passage
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
 
 def inspector_for(plan: Plan) -> HostInspector | None:
     """Return the inspector for a lab run, or None if the plan knows the state of all relevant hosts."""
-    return _load_inspector() if inspected_hosts(plan) else None
+    return load_inspector() if inspected_hosts(plan) else None
 
 
 class DeferredInspector:
@@ -24,14 +25,8 @@ class DeferredInspector:
 
     def list_state(self, host: str) -> str:
         """Return the state of the current network namespace."""
-        return _load_inspector().list_state(host)
+        return load_inspector().list_state(host)
 
     def diagnose(self, file: Path, passages: Sequence[Passage], at_s: float) -> Iterator[HostChecked]:
         """Evaluate a recorded state for each passage through its host."""
-        return _load_inspector().diagnose(file, passages, at_s)
-
-
-def _load_inspector() -> HostInspector:
-    from ..case.lab_inspector import LabInspector  # noqa: PLC0415  most plans need none
-
-    return LabInspector()
+        return load_inspector().diagnose(file, passages, at_s)

@@ -10,9 +10,10 @@ from pathlib import Path
 from ..errors import ArgumentError
 from ..image_sources import SourceKind, parse_source
 from ..plan.types.fencing import FencingKind
+from ..platform_names import resolve_platform
 from ..scenario.source import closest
 from ..site.host_settings.tools import TOOL_CHOICES
-from ..site_options import MULTICAST_STATES, NO_FENCING, SiteOptions, resolve_platform
+from ..site_options import MULTICAST_STATES, NO_FENCING, SiteOptions
 from .scenarios import FilePath
 
 FENCING_POLICIES = (*(kind.value for kind in FencingKind), NO_FENCING)

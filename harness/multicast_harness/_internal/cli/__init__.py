@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 import click
 
 import multicast_harness
-from .. import streams
+from .. import site_tools, streams
 from ..errors import ExitCode, HarnessError, HostError
 from ..terminal import fit_terminal
 from .shared.command_group import SuggestingGroup
@@ -76,14 +76,12 @@ _COMMANDS = {
 }
 """The summary of each command, which must fit on one line of ``mcast --help``."""
 _SUBPACKAGES = {
-    "live": ("diagnose", "read", "tools"),
-    "configs": ("import", "fix", "emit", "check-change", "rehearse", "audit"),
     "scenarios": ("examples", "check", "plan", "draw", "run", "predict", "what-if", "search"),
     "review": ("explain", "watch", "report", "judge"),
     "lab": ("up", "ps", "exec", "shell", "set", "traffic", "capture", "down"),
     "setup": ("doctor", "kernel", "image", "mininet", "schema", "profiles", "platforms", "calibrate"),
 }
-"""The commands that each subpackage implements. All other commands are probe tools."""
+"""The commands that each subpackage implements. The site tools implement all other commands."""
 _WITHOUT_HEARTBEAT = frozenset(
     {"exec", "shell", "capture", "watch", "listen", "omping", "ssmping", "asmping", "ssmpingd", "mcfirst"}
 )
@@ -149,6 +147,14 @@ Exit codes: 0 passed, 1 failed, 2 interrupted, 3 internal error, 4 bad input,
 """
 
 
+def _load_command(name: str) -> click.Command:
+    for package, commands in _SUBPACKAGES.items():
+        if name in commands:
+            command: click.Command = import_module(f".{package}.{name.replace('-', '_')}", __name__).command
+            return command
+    return site_tools.load_command(name)
+
+
 class _LazyGroup(SuggestingGroup):
     """A command group that imports each subcommand on first use."""
 
@@ -165,14 +171,7 @@ class _LazyGroup(SuggestingGroup):
         del ctx
         if cmd_name not in _COMMANDS:
             return None
-        package = next((package for package, commands in _SUBPACKAGES.items() if cmd_name in commands), None)
-        if package is None:
-            from .live.probe_tool import probe_tool  # noqa: PLC0415
-
-            return probe_tool(cmd_name)
-        module = "importing" if cmd_name == "import" else cmd_name.replace("-", "_")  # import is a keyword
-        command = import_module(f"multicast_harness._internal.cli.{package}.{module}").command
-        assert isinstance(command, click.Command)
+        command = _load_command(cmd_name)
         if not gc.isenabled():
             gc.freeze()  # a command that enables the collector need not scan its modules
         command.epilog = "\n\n".join(

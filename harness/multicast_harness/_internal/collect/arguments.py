@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from ..errors import ArgumentError
-from ..site_options import resolve_platform
+from ..platform_names import resolve_platform
 from .switches import SWITCHES
 
 DEFAULT_TIMEOUT_S = 300.0

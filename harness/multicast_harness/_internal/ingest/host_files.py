@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ..site.host_files import HOSTS_FILE, HostFile
+from ..site.etc_hosts import HOSTS_FILE
+from ..site.host_files import HostFile
 from ..site.scripts.kernel_commands import KernelCommand
 from ..site.scripts.startup_lines import SYSCTL_CONF, parse_startup_file
 from .bundles import Member

@@ -7,8 +7,7 @@ from collections.abc import Collection, Iterator
 from ..assumptions import Assumption, AssumptionCode
 from ..scenario.loader import LoadedVariant
 from ..scenario.sections.switch_tree import TreeMode
-from ..site.port_trees import MIGRATE_TIME_S
-from ..site.tree_settings import ASSUMED
+from ..site.tree_timers import ASSUMED, MIGRATE_TIME_S
 from .resolve.device_names import chassis_of
 from .resolve.reachability import adjacency_lists, breadth_first_search
 from .types.actions import ActionKind

@@ -12,7 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from ..changes.advice import declared_advice
 from ..engine.runner.outcome import Outcome
 from ..errors import HostError
 from ..output import check_output, write_output
@@ -20,6 +19,7 @@ from ..reporting.html.grid import result_of
 from ..reporting.html.report import Run, report
 from ..reporting.html.target import PAGE
 from ..reporting.results import Result, load_test_result
+from ..site_tools import declared_advice
 from . import lab_results
 from .items import ScenarioItem
 from .shared import FIXTURE

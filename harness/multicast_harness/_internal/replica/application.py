@@ -20,7 +20,7 @@ from ..net.wire.membership import Address
 from ..scenario.cluster_config.read import read
 from ..scenario.fields import NAME
 from ..site.cluster import ClusterConfig, ClusterNode, Transport
-from ..site.host_files import HOSTS_FILE, parse_hosts
+from ..site.etc_hosts import HOSTS_FILE, parse_hosts
 from .interface_stacks import owners_of, stack_of
 from .kernel_state.model import HostState
 

@@ -16,12 +16,12 @@ from typing import NamedTuple
 from ..net.protocols.firewall.conditions import Field, RangeCondition
 from ..net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS, TooComplexError
 from ..net.wire.ipv4 import ANY_ADDRESS
+from .acl_conditions import Range, address_range, match_conditions
 from .devices import AclEntry
 
 MULTICAST = IPv4Network("224.0.0.0/4")
 _IMPLICIT_DENY = AclEntry(action="deny")
-_Range = tuple[int, int]
-PacketSet = Mapping[Field, _Range]
+PacketSet = Mapping[Field, Range]
 """The inclusive range of each packet field in a set of packets. A missing field may have any value."""
 
 
@@ -31,29 +31,6 @@ class DeniedPackets(NamedTuple):
     packets: PacketSet
     permit: AclEntry
     deny: AclEntry
-
-
-def address_range(prefix: IPv4Network) -> _Range:
-    """Return the first and last address of a prefix as numbers."""
-    return int(prefix.network_address), int(prefix.broadcast_address)
-
-
-def match_conditions(
-    protocol: int | None,
-    source: IPv4Network,
-    source_ports: tuple[_Range, ...],
-    destination: IPv4Network,
-    destination_ports: tuple[_Range, ...],
-) -> tuple[RangeCondition, ...]:
-    """Return the conditions that an IPv4 packet must meet to match an entry with the given fields."""
-    ranges = {
-        Field.PROTOCOL: () if protocol is None else ((protocol, protocol),),
-        Field.SOURCE: () if source == ANY_ADDRESS else (address_range(source),),
-        Field.SOURCE_PORT: source_ports,
-        Field.DESTINATION: () if destination == ANY_ADDRESS else (address_range(destination),),
-        Field.DESTINATION_PORT: destination_ports,
-    }
-    return tuple(RangeCondition(field=field, ranges=spans) for field, spans in ranges.items() if spans)
 
 
 @lru_cache(maxsize=4096)
@@ -67,7 +44,7 @@ def _conditions(entry: AclEntry) -> tuple[RangeCondition, ...]:
     )
 
 
-def _port_ranges(ports: str) -> tuple[_Range, ...]:
+def _port_ranges(ports: str) -> tuple[Range, ...]:
     first, _, last = ports.partition("-")
     return ((int(first), int(last or first)),) if ports else ()
 

@@ -5,53 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
-from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import NamedTuple
 
+from .etc_hosts import HOSTS_FILE
 from .firewall import Table
 from .scripts.kernel_commands import KernelCommand
 from .scripts.startup_lines import StartupLine, boot_order, parse_startup_file
-
-HOSTS_FILE = "/etc/hosts"
-
-
-class HostsEntry(NamedTuple):
-    """One name on a line of /etc/hosts. The name is in lower case, because the resolver ignores case."""
-
-    name: str
-    address: IPv4Address | IPv6Address
-    line: int
-    alternatives: frozenset[IPv4Address | IPv6Address] = frozenset()
-    """The other addresses of the name that the resolver may prefer, depending on the routes of the host."""
-
-
-def parse_hosts(lines: Iterable[str]) -> Iterator[HostsEntry]:
-    """Parse /etc/hosts or the output of ``getent hosts``. A line without a valid address is skipped."""
-    for number, line in enumerate(lines, 1):
-        first, *names = line.partition("#")[0].lower().split() or [""]
-        try:
-            address = ip_address(first)
-        except ValueError:
-            continue
-        for name in names:
-            yield HostsEntry(name, address, number)
-
-
-def effective_entries(lines: Iterable[str]) -> dict[tuple[str, int], HostsEntry]:
-    """Return the entry of /etc/hosts that programs use for each name and IP version.
-
-    With "multi on", as on Debian, glibc sorts all addresses of a name. A loopback address then comes first.
-    Otherwise, the first line is assumed, and the entry lists its ``alternatives``.
-    """
-    listed: dict[tuple[str, int], list[HostsEntry]] = {}
-    for entry in parse_hosts(lines):
-        listed.setdefault((entry.name, entry.address.version), []).append(entry)
-    effective = {}
-    for key, entries in listed.items():
-        loopback = next((entry for entry in entries if entry.address.is_loopback), None)
-        others = frozenset(entry.address for entry in entries) - {entries[0].address}
-        effective[key] = loopback or entries[0]._replace(alternatives=others)
-    return effective
 
 
 @dataclass(frozen=True, eq=False, kw_only=True)

@@ -4,19 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
+from .devices import Device, Port
 from .tree_settings import INHERITED, Edge, TreeProtocol, TreeScopeSettings
-
-if TYPE_CHECKING:
-    from .devices import Device, Port
+from .tree_timers import (
+    FORWARD_DELAY_S,
+    MAX_AGE_S,
+    MAX_FORWARD_DELAY_S,
+    port_delay_s,
+)
 
 USUAL_ROOT_TIMERS = "a root bridge outside the input is assumed to have at most the default forward delay"
-FORWARD_DELAY_S, MAX_AGE_S = 15.0, 20.0
-"""The default timers of IEEE 802.1D, which every supported platform uses."""
-MIN_FORWARD_DELAY_S, MAX_FORWARD_DELAY_S = 4.0, 30.0
-MIGRATE_TIME_S = 3.0
-"""The time without a BPDU after which RSTP treats a port as an edge port (IEEE 802.1D-2004, 17.13.9)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,17 +116,6 @@ def depends_on_root(shortest_s: float, longest_s: float, usual_s: float = 2 * FO
     return longest_s >= usual_s and shortest_s < 2 * MAX_FORWARD_DELAY_S
 
 
-def port_delay_s(root_delay_s: float, *, blocks: bool = True, auto_edge: bool = False) -> float:
-    """Return how long a port blocks after link-up.
-
-    The port listens and learns for one forward delay each. That delay is the root bridge's, regardless of the
-    timers of the port's own switch (IEEE 802.1D). ``auto_edge`` requires a peer that sends no BPDUs.
-    """
-    if not blocks:
-        return 0.0
-    return MIGRATE_TIME_S if auto_edge else 2 * root_delay_s
-
-
 def longest_root_delay_s(
     own: PortTree, others: Iterable[PortTree], *, has_unknown_switch: bool = False
 ) -> float:
@@ -143,8 +130,6 @@ def longest_root_delay_s(
 
 def trunk_trees(devices: Iterable[Device], vlans: Collection[int]) -> list[PortTree]:
     """Return the settings of a plain trunk on each switch, for callers that do not know the links."""
-    from .devices import Port  # noqa: PLC0415  the planner needs only the timers
-
     return [port_tree(device, Port(name="", mode="trunk", allowed="all"), vlans) for device in devices]
 
 

@@ -7,9 +7,6 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Any
 
-ASSUMED = " (assumed)"
-"""Follows the file name under a scenario's ``lines`` if the file does not determine a spanning tree key."""
-
 
 class TreeProtocol(StrEnum):
     """A variant of the spanning tree protocol."""

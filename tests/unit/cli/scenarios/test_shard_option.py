@@ -136,7 +136,7 @@ def test_killed_shard_retains_completed_results(mcast, scenario):
     scenario("a", "fine", "slow", speed=1)
     code = (
         f"import sys; sys.path.insert(0, {str(REPOSITORY)!r}); from support.fakes import fake_lab; "
-        "from multicast_harness import cli; fake_lab.register(); cli.main()"
+        "from multicast_harness._internal import cli; fake_lab.register(); cli.main()"
     )
     record = Path("runs/shard-1-of-1/shard.jsonl")
     with subprocess.Popen([sys.executable, "-c", code, *FAKE, ".", "--shard", "1/1"]) as machine:

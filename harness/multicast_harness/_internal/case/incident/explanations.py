@@ -11,8 +11,8 @@ from multicast_harness._internal.facts.text import format_duration
 from multicast_harness._internal.facts.triggers import Fit, Trigger, TriggerKind
 from multicast_harness._internal.replica.hypotheses import CableFaults, Hypothesis, HypothesisKind
 from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.search.audit.failure_types import Failure, FailureKind
 from multicast_harness._internal.search.audit.failures import Wire
-from multicast_harness._internal.search.audit.model import Failure, FailureKind
 from multicast_harness._internal.search.audit.returns import recovery_steps
 from multicast_harness._internal.terminal import replace_unprintable
 from ..presentation.content import IncidentFactor

@@ -11,8 +11,8 @@ from multicast_harness._internal.ingest.draft.progress import named_switches
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.replica.lab_corosync import LabCorosync
+from multicast_harness._internal.search.audit.failure_types import BlockingPort
 from multicast_harness._internal.search.audit.failures import SiteComponents, Wire
-from multicast_harness._internal.search.audit.model import BlockingPort
 from multicast_harness._internal.search.audit.returns import blocking_ports
 from multicast_harness._internal.search.audit.site import AuditedNetwork
 from multicast_harness._internal.site.names import match_device_name, match_port_name

@@ -11,7 +11,8 @@ from multicast_harness._internal.analysis.verdicts.phrases import listed
 from multicast_harness._internal.errors import ScenarioError
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
 from multicast_harness._internal.plan.types.fencing import FencingKind
-from multicast_harness._internal.search.audit.model import FailureKind, FailureTrial, RemedyKind
+from multicast_harness._internal.search.audit.failure_types import FailureKind
+from multicast_harness._internal.search.audit.model import FailureTrial, RemedyKind
 from multicast_harness._internal.search.audit.remedies import Adviser, Candidate
 from multicast_harness._internal.search.fix.cluster_candidates import permitted_tokens
 from multicast_harness._internal.search.fix.firewall_candidates import accept_port

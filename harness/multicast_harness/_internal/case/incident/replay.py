@@ -22,7 +22,7 @@ from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.valid_draft import draft_site, valid_draft, with_profiles
 from multicast_harness._internal.plan.types.fencing import FencingKind, FencingPolicy
 from multicast_harness._internal.replica.budget import OutOfTimeError
-from multicast_harness._internal.search.audit.site import read_site
+from multicast_harness._internal.search.audit.reduction import read_site
 from multicast_harness._internal.testing.trial import (
     OnProgress,
     TimedBatch,

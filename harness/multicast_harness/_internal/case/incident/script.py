@@ -8,8 +8,13 @@ from typing import Any
 
 from multicast_harness._internal.analysis.verdicts.availability import Period, merged
 from multicast_harness._internal.facts.triggers import TriggerKind
+from multicast_harness._internal.search.audit.failure_types import (
+    BlockingPort,
+    Failure,
+    FailureKind,
+    StepData,
+)
 from multicast_harness._internal.search.audit.failures import Wire, wire_failures
-from multicast_harness._internal.search.audit.model import BlockingPort, Failure, FailureKind, StepData
 from multicast_harness._internal.search.audit.returns import recovery_steps
 from multicast_harness._internal.site.cluster import Transport
 from multicast_harness._internal.testing.scenario_data import OneLine

@@ -12,7 +12,7 @@ from multicast_harness._internal.ingest.configs.linux.ceph import network_digest
 from multicast_harness._internal.ingest.configs.linux.running_state import RUNNING_STATE
 from multicast_harness._internal.ingest.host_inputs import is_sysctl, network_files
 from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 
 _SETTINGS_COMMAND = re.compile(
     r"firewall-cmd |ufw |ipset |tc |(?:ip6?|eb)tables|ip(?: -\w+)* (?:route|rule|xfrm policy)\b"

@@ -46,13 +46,9 @@ from multicast_harness._internal.site.port_index import (
     switched_vlan,
     untagged_vlan,
 )
-from multicast_harness._internal.site.port_trees import (
-    MIGRATE_TIME_S,
-    PortTree,
-    longest_root_delay_s,
-    port_tree,
-)
+from multicast_harness._internal.site.port_trees import PortTree, longest_root_delay_s, port_tree
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from multicast_harness._internal.site.tree_timers import MIGRATE_TIME_S
 
 _ACTIVE = "active"
 PortKey = tuple[str, str]

@@ -10,7 +10,6 @@ from typing import Any
 
 import click
 
-from multicast_harness._internal.changes.advice import advice_for, declared_advice
 from multicast_harness._internal.engine.runner.attempts import is_superseded
 from multicast_harness._internal.engine.runner.folder import RECORDS
 from multicast_harness._internal.engine.runner.stored_runs import folders, load
@@ -21,6 +20,7 @@ from multicast_harness._internal.reporting.html.masking import Mask
 from multicast_harness._internal.reporting.html.report import Run, customer_report, report
 from multicast_harness._internal.reporting.html.target import PAGE
 from multicast_harness._internal.reporting.results import load_test_result
+from multicast_harness._internal.site_tools import advice_for, declared_advice
 from ..shared import common
 from ..shared.inputs import beside, run_inputs
 from ..shared.progress import ProgressLine

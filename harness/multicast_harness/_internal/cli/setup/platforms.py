@@ -16,10 +16,10 @@ from multicast_harness._internal.engine.runner import backends
 from multicast_harness._internal.engine.runner.pool import Pool
 from multicast_harness._internal.engine.runner.request import RunRequest
 from multicast_harness._internal.errors import ExitCode, HarnessError, LabError, write_error
+from multicast_harness._internal.platform_names import resolve_platform
 from multicast_harness._internal.reporting.text import outcomes
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
-from multicast_harness._internal.site_options import resolve_platform
 from multicast_harness._internal.testing.platforms import table
 from multicast_harness._internal.testing.platforms.catalogue import (
     SITUATIONS,

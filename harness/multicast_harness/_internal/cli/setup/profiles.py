@@ -13,12 +13,12 @@ from textwrap import wrap
 import click
 
 from multicast_harness._internal.errors import ExitCode
+from multicast_harness._internal.platform_names import resolve_platform
 from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.loader import FOLDER, OPTIONAL, QUERIER
 from multicast_harness._internal.scenario.profiles.model import Value
 from multicast_harness._internal.scenario.source.duration import text as duration_text
-from multicast_harness._internal.site_options import resolve_platform
 from ..shared import common
 
 _EXAMPLES = f"""Show how each platform handles multicast by default.

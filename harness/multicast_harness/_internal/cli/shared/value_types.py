@@ -7,8 +7,8 @@ from typing import Any
 
 import click
 
+from multicast_harness._internal.platform_names import resolve_platform
 from multicast_harness._internal.scenario.source import duration
-from multicast_harness._internal.site_options import resolve_platform
 
 
 class Duration(click.ParamType):  # type: ignore[type-arg]  # not generic in older versions of click

@@ -19,13 +19,8 @@ from multicast_harness._internal.site.cards.uplinks import (
     PhysicalUplink,
 )
 from multicast_harness._internal.site.devices import Device, Port
-from multicast_harness._internal.site.host_files import (
-    HOSTS_FILE,
-    HostFile,
-    StartupCommand,
-    effective_entries,
-    startup_commands,
-)
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, effective_entries
+from multicast_harness._internal.site.host_files import HostFile, StartupCommand, startup_commands
 from multicast_harness._internal.site.host_settings.defaults import USUAL_MIIMON_MS
 from multicast_harness._internal.site.host_settings.interfaces import ActiveInterface, resolve_interface
 from multicast_harness._internal.site.hosts import HostInterface, HostNetwork, HostRoute

@@ -17,7 +17,7 @@ from multicast_harness._internal.net.protocols.firewall.packet import IGMP, UDP
 from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
 from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
 from multicast_harness._internal.scenario.sections.port_filters import AclEntry
-from multicast_harness._internal.site.access_lists import match_conditions
+from multicast_harness._internal.site.acl_conditions import match_conditions
 from ..resolve.names import ErrorCollector, Loc
 from ..types.devices import PlanSwitch
 from ..types.filtering import dropping_rule, query_packet, report_packet

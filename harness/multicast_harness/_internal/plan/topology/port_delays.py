@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.scenario.sections.switch_ports import SwitchPort
 from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree, TreeMode, is_rapid_link
-from multicast_harness._internal.site.port_trees import port_delay_s
+from multicast_harness._internal.site.tree_timers import port_delay_s
 from ..resolve.device_names import chassis_of
 from ..resolve.names import ErrorCollector, Loc
 from ..resolve.reachability import adjacency_lists, breadth_first_search

@@ -26,7 +26,7 @@ from multicast_harness._internal.scenario.cluster_config.sections import parse
 from multicast_harness._internal.scenario.sections.cluster_options import QuorumKeys
 from multicast_harness._internal.scenario.sections.tools import CorosyncSettings, CorosyncUse
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode, Transport
-from multicast_harness._internal.site.host_files import HOSTS_FILE, parse_hosts
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, parse_hosts
 from ..settings.boot_files import read_boot_files
 from ..types.devices import PlanHost
 from ..types.implementations import Made

@@ -11,7 +11,7 @@ from dataclasses import replace
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.scenario.sections.tools import CorosyncUse
 from multicast_harness._internal.site.cluster import ClusterConfig, ClusterNode
-from multicast_harness._internal.site.host_files import HOSTS_FILE, HostsEntry, effective_entries
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, HostsEntry, effective_entries
 from ..types.tool_use import Use
 from .cluster_links import find_interface, match_nodes
 from .corosync_fields import CorosyncFields, ResolvedName

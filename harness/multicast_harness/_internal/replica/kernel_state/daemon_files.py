@@ -25,8 +25,8 @@ from multicast_harness._internal.scenario.cluster_config.old_versions import CUR
 from multicast_harness._internal.secrets import FILE_FORMATS, HIDDEN, redact_settings
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
+from multicast_harness._internal.site.etc_hosts import parse_hosts
 from multicast_harness._internal.site.firewall import block_range, count_open_braces
-from multicast_harness._internal.site.host_files import parse_hosts
 from .model import HostState
 
 HOSTS = "/etc/hosts"

@@ -26,7 +26,7 @@ from multicast_harness._internal.replica.kernel_state.daemon_files import (
 )
 from multicast_harness._internal.scenario.cluster_config.old_versions import CURRENT_VERSION
 from multicast_harness._internal.secrets import remove_private_keys
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 from multicast_harness._internal.site.names import match_device_name
 from multicast_harness._internal.site.scripts.boot_software import KEYFILES, Software, needed_software
 from multicast_harness._internal.site.scripts.startup_lines import is_sysctl_file, parse_startup_file

@@ -5,7 +5,7 @@ from __future__ import annotations
 from multicast_harness._internal.changes.needs.assessment import Assessment, NeedResult, Pair
 from multicast_harness._internal.changes.needs.delivery import Health
 from multicast_harness._internal.changes.needs.state import SiteState
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 from multicast_harness._internal.text import abbreviate
 
 _MAX_NAMED = 3

@@ -13,7 +13,7 @@ from multicast_harness._internal.replica.plans import (
     switch_timers_s,
 )
 from multicast_harness._internal.site.devices import Bridge
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 from ..procedures.instructions.file_steps import changed_files
 from ..procedures.ordering.kernel_state import NetworkChange
 from ..procedures.ordering.steps import StepAction, StepTransition

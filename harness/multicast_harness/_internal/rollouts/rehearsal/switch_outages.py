@@ -21,13 +21,8 @@ from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
 from multicast_harness._internal.ingest.site_network.wiring import SwitchLink
 from multicast_harness._internal.replica.linux_states import Section
 from multicast_harness._internal.replica.plans import SOURCE
-from multicast_harness._internal.site.port_trees import (
-    PortTree,
-    longest_root_delay_s,
-    port_delay_s,
-    port_tree,
-    trunk_trees,
-)
+from multicast_harness._internal.site.port_trees import PortTree, longest_root_delay_s, port_tree, trunk_trees
+from multicast_harness._internal.site.tree_timers import port_delay_s
 from ..procedures.ordering.assessments import assessment_of
 from ..procedures.ordering.switch_effects import End, ends_of, switch_outages
 from ..procedures.ordering.transients import LINK_RESTART_S, spare_time_s

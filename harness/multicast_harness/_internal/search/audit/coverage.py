@@ -8,14 +8,10 @@ from multicast_harness._internal.assumptions import Assumption, AssumptionCode
 from multicast_harness._internal.plan.assumed_delays import assumed_without_tree
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.site.port_trees import (
-    FORWARD_DELAY_S,
-    MIN_FORWARD_DELAY_S,
-    USUAL_ROOT_TIMERS,
-    depends_on_root,
-)
+from multicast_harness._internal.site.port_trees import USUAL_ROOT_TIMERS, depends_on_root
+from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S, MIN_FORWARD_DELAY_S
+from .failure_types import Failure, FailureKind
 from .failures import SiteComponents
-from .model import Failure, FailureKind
 from .returns import blocking_ports
 from .site import AuditedNetwork
 

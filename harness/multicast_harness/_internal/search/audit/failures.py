@@ -20,7 +20,7 @@ from multicast_harness._internal.plan.types.model import End, PeerKind
 from multicast_harness._internal.scenario.profiles import DataPlane
 from multicast_harness._internal.scenario.sections.bonds import BondMode
 from multicast_harness._internal.scenario.source import Data
-from .model import Failure, FailureKind, StepData
+from .failure_types import Failure, FailureKind, StepData
 from .site import AuditedNetwork, ResolvedScenario
 
 _TRANSMIT_BALANCING = (

@@ -26,8 +26,9 @@ from ..fix.failover_candidates import (
     updelay_change,
     written_bonds,
 )
+from .failure_types import FailureKind
 from .failures import SiteComponents
-from .model import FailureImpact, FailureKind, FailureTrial, RemedyKind
+from .model import FailureImpact, FailureTrial, RemedyKind
 from .returns import blocking_ports
 from .site import AuditedNetwork
 

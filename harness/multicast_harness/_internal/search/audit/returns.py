@@ -11,8 +11,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from multicast_harness._internal.analysis.verdicts import phrases
 from multicast_harness._internal.plan.resolve.device_names import chassis_of
 from ..fix.failover_candidates import fail_back_switch, written_bonds
+from .failure_types import BlockingPort, Failure, FailureKind, StepData
 from .failures import SiteComponents
-from .model import BlockingPort, Failure, FailureKind, FailureTrial, StepData
+from .model import FailureTrial
 from .site import AuditedNetwork
 
 _FLAP_S = 1.0

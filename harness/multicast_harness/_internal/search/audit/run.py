@@ -20,12 +20,14 @@ from multicast_harness._internal.scenario.sections.tools import CorosyncSettings
 from multicast_harness._internal.testing.trial import GENERATED
 from multicast_harness._internal.verdict import Claim, Context, can_hide_failure
 from . import coverage, reproduction
+from .failure_types import Failure
 from .failures import SiteComponents, pairs_of
 from .impact import Observation, describe, describe_idle_nodes, observe
-from .model import AuditResult, Failure, FailureTrial, Finding, Remedy
+from .model import AuditResult, FailureTrial, Finding, Remedy
+from .reduction import read_site
 from .remedies import Adviser, Candidate, remedy_change
 from .returns import returns_of
-from .site import AuditedNetwork, read_site
+from .site import AuditedNetwork
 
 OnProgress = Callable[[int, int, str], None]
 """A function that receives the number of finished predictions, their current total, and a description."""

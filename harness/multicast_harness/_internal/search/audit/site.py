@@ -1,13 +1,11 @@
-"""Reduce a scenario to its network and one cluster, and derive a scenario for each failure."""
+"""The planned network of a scenario, from which an audit derives a scenario for each failure."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from multicast_harness._internal.assumptions import AssumptionCode
-from multicast_harness._internal.errors import ExitCode, HarnessError
 from multicast_harness._internal.net.protocols.dialect import Dialect
 from multicast_harness._internal.net.protocols.link_aggregation import SLOW_TIMEOUT_S
 from multicast_harness._internal.net.protocols.querier_config import QuerierConfig
@@ -18,11 +16,9 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.plan.workloads.corosync import PlanCorosync
 from multicast_harness._internal.scenario.cluster_config.old_versions import OLD_TOKEN_MS
 from multicast_harness._internal.scenario.loader import LoadedVariant
-from multicast_harness._internal.scenario.sections.tools import CorosyncUse
-from multicast_harness._internal.scenario.source import Data, closest
-from multicast_harness._internal.site_options import NO_FENCING
-from multicast_harness._internal.testing.trial import Edit, duration, edited, fencing_section
-from .model import Failure
+from multicast_harness._internal.scenario.source import Data
+from multicast_harness._internal.testing.trial import Edit, duration, edited
+from .failure_types import Failure
 
 _CONSENSUS_FACTOR = 1.2
 _FORMATION_S = 15.0
@@ -30,12 +26,6 @@ _FORMATION_S = 15.0
 _PAUSE_MARGIN_S = 3.0
 _ROUNDS = 3
 """The number of consecutive ring changes that the observation period allows for."""
-
-
-class AuditError(HarnessError):
-    """Raised when a scenario does not identify one cluster to audit."""
-
-    exit_code = ExitCode.BAD_INPUT
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -143,7 +133,7 @@ class AuditedNetwork(ResolvedScenario):
 
     def revised(self, edits: Iterable[Edit]) -> AuditedNetwork:
         """Return a copy of the site with the edits applied. Raises ScenarioError if they are invalid."""
-        return _site(edited(self.variant, edits), self.cluster.name)
+        return plan_network(edited(self.variant, edits), self.cluster.name)
 
     def with_old_token(self) -> AuditedNetwork:
         """Return a copy of the site with the default token timeout of corosync 3.0 and earlier."""
@@ -190,52 +180,9 @@ class AuditedNetwork(ResolvedScenario):
         return build(edited(self.variant, edits))
 
 
-def read_site(
-    variant: LoadedVariant, cluster: str | None = None, fencing: str | None = None
-) -> AuditedNetwork:
-    """Reduce a scenario to its network and the named cluster, which defaults to the only cluster.
-
-    ``fencing`` replaces the cluster's fencing policy. Raises AuditError or ScenarioError.
-    """
-    traffic = variant.scenario.traffic
-    name = _choose([name for name, use in traffic.items() if isinstance(use, CorosyncUse)], cluster, variant)
-    edits: list[Edit] = [((key,), None) for key in ("timeline", "expect", "duration", "role", "quirk")]
-    edits += [(("traffic", other), None) for other in traffic if other != name]
-    edits += [(("traffic", name, key), None) for key in ("start", "stop", "starts")]
-    written = variant.scenario.assumptions or ()
-    kept = [
-        entry
-        for entry in written
-        if not (fencing and entry.as_assumption().code is AssumptionCode.FENCING_POLICY)
-    ]
-    if len(kept) < len(written):
-        edits.append((("assumptions",), [dict[str, Data](entry.as_assumption().as_data()) for entry in kept]))
-    site = _site(edited(variant, edits), name)
-    policy = site.cluster.fencing
-    if not fencing or (policy is not None and policy.kind.value == fencing):
-        return site
-    section = None if fencing == NO_FENCING else fencing_section(fencing, site.cluster.device_sync_timeout_s)
-    return _site(edited(site.variant, [(("traffic", name, "fencing"), section)]), name)
-
-
-def _site(variant: LoadedVariant, name: str) -> AuditedNetwork:
+def plan_network(variant: LoadedVariant, name: str) -> AuditedNetwork:
+    """Plan a scenario whose only traffic is the named cluster. Raises ScenarioError."""
     plan = build(variant)
     cluster = next(tool for tool in plan.tools if tool.name == name)
     assert isinstance(cluster, PlanCorosync)
     return AuditedNetwork(variant=variant, plan=plan, network=build_network(variant), cluster=cluster)
-
-
-def _choose(clusters: Sequence[str], wanted: str | None, variant: LoadedVariant) -> str:
-    if not clusters:
-        raise AuditError(
-            "there is no corosync cluster to audit; pass a corosync.conf with the configurations, or add an "
-            'entry such as "ring: {corosync: all}" to the traffic of the scenario'
-        )
-    if wanted is None and len(clusters) > 1:
-        raise AuditError(
-            f"{variant.file} has several clusters; select one with --cluster: {', '.join(clusters)}"
-        )
-    if wanted is not None and wanted not in clusters:
-        hint = closest(wanted, clusters) or f"; available: {', '.join(clusters)}"
-        raise AuditError(f'unknown cluster "{wanted}"{hint}')
-    return wanted or clusters[0]

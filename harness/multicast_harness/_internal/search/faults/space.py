@@ -18,8 +18,8 @@ from multicast_harness._internal.plan.types.model import Plan
 from multicast_harness._internal.scenario.flow_style import flow
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.source import closest, parse
+from ..audit.failure_types import Failure, FailureKind
 from ..audit.failures import SiteComponents
-from ..audit.model import Failure, FailureKind
 from ..audit.site import ResolvedScenario
 from .schedule import Fault, Schedule
 

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from ..attachments import OVS
 from ..devices import Bridge, Device, Port, Settings, Value
 from ..hosts import BRIDGE_PORT, OPTIONS
-from ..port_trees import FORWARD_DELAY_S, MAX_AGE_S
+from ..tree_timers import FORWARD_DELAY_S, MAX_AGE_S
 from . import options
 from .table import ARP_MODES, BOND_MODES, BOND_OPTIONS
 from .tools import Tool

@@ -6,8 +6,9 @@ from multicast_harness._internal.ingest.configs.read import PLATFORMS, read
 from multicast_harness._internal.ingest.draft.switches.spanning_tree import tree_keys
 from multicast_harness._internal.scenario.sections.switch_tree import SwitchTree
 from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import DEFAULTS, port_delay_s, port_tree
+from multicast_harness._internal.site.port_trees import DEFAULTS, port_tree
 from multicast_harness._internal.site.switchports import switchports
+from multicast_harness._internal.site.tree_timers import port_delay_s
 
 from tests.tokens.check import lost_tokens
 from tests.tokens.formats import PARSERS

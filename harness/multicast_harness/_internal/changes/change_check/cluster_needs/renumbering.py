@@ -24,7 +24,7 @@ from multicast_harness._internal.ingest.guest_files import GuestDevice, read_gue
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host, OwnAddress
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 from multicast_harness._internal.site.link_rules import Segment
 from ..inventory import has_overlay
 from ..needs_check import NeedsCheck

@@ -29,7 +29,7 @@ from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.ingest.storage_files import is_exports_file, read_drbd_endpoints
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 from ..line_diff import EndangeredNeed, FaultyLine, Unverified
 from ..needs_check import NeedsCheck
 from ..unevaluated import is_compared_separately

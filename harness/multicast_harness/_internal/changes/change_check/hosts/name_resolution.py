@@ -16,7 +16,7 @@ from multicast_harness._internal.ingest.file_keys import file_key
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.site.cluster import ClusterNode
-from multicast_harness._internal.site.host_files import HOSTS_FILE, HostsEntry, effective_entries
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE, HostsEntry, effective_entries
 from multicast_harness._internal.site.names import match_device_name
 from ..line_diff import Unverified
 

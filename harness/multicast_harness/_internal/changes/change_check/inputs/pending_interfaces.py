@@ -18,7 +18,7 @@ from multicast_harness._internal.ingest.file_parser import digest_of
 from multicast_harness._internal.ingest.host_systems import INTERFACES, is_proxmox
 from multicast_harness._internal.ingest.load import Site
 from multicast_harness._internal.ingest.service_inputs import read_text
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 from ..line_diff import EndangeredNeed, Unverified
 
 _SUFFIX = ".new"

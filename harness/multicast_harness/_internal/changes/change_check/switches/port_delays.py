@@ -8,7 +8,8 @@ from typing import NamedTuple
 
 from multicast_harness._internal.site.devices import Device, Port
 from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import MIGRATE_TIME_S, PortTree, port_tree
+from multicast_harness._internal.site.port_trees import PortTree, port_tree
+from multicast_harness._internal.site.tree_timers import MIGRATE_TIME_S
 from ..line_diff import Downtime, SettingChange
 from .change import SwitchChange
 from .fabric import is_enabled

@@ -9,7 +9,8 @@ from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet import TCP, UDP
 from multicast_harness._internal.net.wire.ipv4 import ANY_ADDRESS
 from multicast_harness._internal.net.wire.membership import Address
-from multicast_harness._internal.site.access_lists import address_range, denies, matches_everything
+from multicast_harness._internal.site.access_lists import denies, matches_everything
+from multicast_harness._internal.site.acl_conditions import address_range
 from multicast_harness._internal.site.devices import AclEntry
 from ..assessment import Assessment
 from ..delivery import CLIENT_PORT, Connection, ConnectionOutcome, Health

@@ -24,7 +24,7 @@ from multicast_harness._internal.facts.hosts import (
     RoutingRule,
 )
 from multicast_harness._internal.facts.traffic import NameAddress
-from multicast_harness._internal.site.host_files import effective_entries
+from multicast_harness._internal.site.etc_hosts import effective_entries
 from multicast_harness._internal.site.hosts import HostNetwork
 
 _F = TypeVar("_F")

@@ -19,12 +19,8 @@ from multicast_harness._internal.facts.ports import PortTable
 from multicast_harness._internal.net.protocols.firewall.conditions import Field
 from multicast_harness._internal.net.protocols.firewall.packet_sets import PROTOCOL_NUMBERS
 from multicast_harness._internal.secrets import redact
-from multicast_harness._internal.site.access_lists import (
-    MULTICAST,
-    address_range,
-    denied_groups,
-    denies,
-)
+from multicast_harness._internal.site.access_lists import MULTICAST, denied_groups, denies
+from multicast_harness._internal.site.acl_conditions import address_range
 from multicast_harness._internal.site.devices import AclEntry, Device, Port
 from multicast_harness._internal.site.port_flags import enabled_flags
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans, untagged_vlan

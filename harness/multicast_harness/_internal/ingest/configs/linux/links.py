@@ -31,8 +31,8 @@ from multicast_harness._internal.site.devices import (
     state,
 )
 from multicast_harness._internal.site.hosts import OVS_INTERNAL, HostInterface, HostNetwork, HostRoute
-from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S
 from multicast_harness._internal.site.scripts.kernel_commands import REJECTING
+from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S
 from multicast_harness._internal.site.vlan_ranges import MAX_VLAN_ID, format_ranges, vlans
 from ..base.line_coverage import LineCoverage, LineStatus
 from ..base.notes import CodedNote, NoteCode

@@ -19,8 +19,8 @@ from dataclasses import dataclass, replace
 from multicast_harness._internal.ingest.configs.linux.links import OVS
 from multicast_harness._internal.site.devices import Bridge, Feature, Port, State
 from multicast_harness._internal.site.port_index import member_vlans, untagged_vlan, vlan_set
-from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, MAX_AGE_S
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
+from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S, MAX_AGE_S
 from multicast_harness._internal.site.vlan_ranges import format_ranges
 from ..model import DraftLink, DraftNode, DraftSwitch, ScenarioValue
 from ..switches.entries import vlan_keys

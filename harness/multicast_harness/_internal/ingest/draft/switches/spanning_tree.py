@@ -12,15 +12,9 @@ from functools import cached_property
 
 from multicast_harness._internal.site.devices import Port
 from multicast_harness._internal.site.port_index import member_vlans
-from multicast_harness._internal.site.port_trees import (
-    FORWARD_DELAY_S,
-    MAX_AGE_S,
-    PortTree,
-    longest_root_delay_s,
-    port_tree,
-)
+from multicast_harness._internal.site.port_trees import PortTree, longest_root_delay_s, port_tree
 from multicast_harness._internal.site.port_vlans import DEFAULT_VLAN
-from multicast_harness._internal.site.tree_settings import ASSUMED
+from multicast_harness._internal.site.tree_timers import ASSUMED, FORWARD_DELAY_S, MAX_AGE_S
 from ..model import DraftLink, ScenarioValue, forms_loop
 from ..port_usage import trunks_to_unknown_devices
 from .connected import ConnectedSwitches

@@ -10,7 +10,7 @@ from multicast_harness._internal.changes.needs.state import SiteState
 from multicast_harness._internal.ingest.live_commands import LIVE_NETWORK
 from multicast_harness._internal.ingest.site_network.hosts import Host
 from multicast_harness._internal.site.devices import Device
-from multicast_harness._internal.site.host_files import HOSTS_FILE
+from multicast_harness._internal.site.etc_hosts import HOSTS_FILE
 from multicast_harness._internal.text import join_names
 from ..ordering.kernel_state import NetworkChange
 from ..ordering.restarts import NetworkTool, Restarts, decide_restarts, usual_tool

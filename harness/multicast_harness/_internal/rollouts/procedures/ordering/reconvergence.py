@@ -27,9 +27,10 @@ from multicast_harness._internal.ingest.draft.port_usage import trunks_to_unknow
 from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
 from multicast_harness._internal.ingest.site_network.wiring import STAND_IN
 from multicast_harness._internal.site.port_index import PortIndex, member_vlans
-from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, port_tree, switch_protocol
+from multicast_harness._internal.site.port_trees import port_tree, switch_protocol
 from multicast_harness._internal.site.switch_settings.features import WHOLE_SWITCH
 from multicast_harness._internal.site.tree_settings import TreeProtocol
+from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S
 from .possible_outages import may_lose_quorum
 from .steps import StepTransition
 from .switch_settings import moving_lines

@@ -12,7 +12,8 @@ from multicast_harness._internal.changes.needs.switching import ActivePort, Port
 from multicast_harness._internal.emit.effects import EffectTable
 from multicast_harness._internal.emit.model import OutageScope, SwitchEffect
 from multicast_harness._internal.ingest.site_network.switches import SiteSwitch
-from multicast_harness._internal.site.port_trees import FORWARD_DELAY_S, port_tree
+from multicast_harness._internal.site.port_trees import port_tree
+from multicast_harness._internal.site.tree_timers import FORWARD_DELAY_S
 from .switch_settings import moving_lines
 
 End = tuple[str, str]
