@@ -17,30 +17,41 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
+from importlib.util import find_spec
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import pytest
-from hypothesis import settings
-from hypothesis.internal.conjecture import providers
 from multicast_harness._internal import caches
 from multicast_harness._internal.cli.shared import heartbeat, progress
 from multicast_harness._internal.engine.common.priority import can_raise_priority
 from multicast_harness._internal.engine.runner import sensitivity
-from xdist.remote import Producer
 
 from support.fakes.kernel_wheel import shadow_kernel_wheel
 from support.processes.warm_python import serve
 from tests.durations import Recorder, read_stored
-from tests.scheduling import ALONE, COMPUTING, OverlapScheduling
 from tests.selection import PARTS, QUICK, Selection, read_command_tests
 from tests.short_run import ShortRun, find_changed_files, read_guards
 from tests.skip_summary import write_skip_summary
 
-settings.register_profile("busy", deadline=None, derandomize=True)
-settings.load_profile("busy")
-# Hypothesis would parse every imported module for constants, and has no setting against that. It takes each
-# worker many seconds, and makes the examples of a seeded test depend on the tests that have run before it.
-providers.is_local_module_file = lambda _: False
+if TYPE_CHECKING:
+    from xdist.remote import Producer
+
+    from tests.scheduling import OverlapScheduling
+
+# pytest also loads this file for --help and --fixtures, which must work without the extra "dev".
+HAS_DEV_EXTRA = all(map(find_spec, ("hypothesis", "xdist")))
+collect_ignore_glob = [] if HAS_DEV_EXTRA else ["*"]
+
+if HAS_DEV_EXTRA:
+    from hypothesis import settings
+    from hypothesis.internal.conjecture import providers
+
+    settings.register_profile("busy", deadline=None, derandomize=True)
+    settings.load_profile("busy")
+    # Hypothesis would parse every imported module for constants, and has no setting against that. It takes
+    # each worker many seconds, and makes the examples of a seeded test depend on the tests that ran earlier.
+    providers.is_local_module_file = lambda _: False
 
 # What a script starts in the background ignores SIGINT, and so would every program that a test interrupts.
 signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -90,14 +101,21 @@ def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Producer) -> OverlapScheduling | None:
     """Overlap the labs with the other tests, unless these would delay the labs because they lack priority."""
+    from tests.scheduling import OverlapScheduling  # noqa: PLC0415  needs xdist
+
     if config.getoption("dist") == "loadgroup" and can_raise_priority():
         return OverlapScheduling(config, log)
     return None
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
-def pytest_collection() -> Generator[None, object, object]:
+def pytest_collection(session: pytest.Session) -> Generator[None, object, object]:
     """Exclude the modules and test items from garbage collection, since they live as long as the session."""
+    if not HAS_DEV_EXTRA and not session.config.getoption("showfixtures"):
+        raise pytest.UsageError(
+            'the project\'s own tests need the extra "dev"; fix: run "make test", '
+            'or "pytest scenarios/" for the scenarios'
+        )
     gc.disable()
     try:
         return (yield)
@@ -128,6 +146,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     """
     if not _is_worker(config):
         return
+    from tests.scheduling import ALONE, COMPUTING  # noqa: PLC0415  needs xdist
+
     items.sort(key=_turn)
     for item in items:
         if item.get_closest_marker("xdist_group") is not None:

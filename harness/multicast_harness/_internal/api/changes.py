@@ -32,8 +32,8 @@ from .site_options import as_strings, parse_site_options
 def check_change(  # noqa: PLR0913  one parameter for each option
     old: FilePath,
     new: FilePath | None = None,
-    *,
     commands: Sequence[FilePath] | FilePath = (),
+    *,
     steps: bool = False,
     rollback: Sequence[FilePath] | FilePath = (),
     vlan: int | None = None,

@@ -136,7 +136,7 @@ def _reasons_against_search(goal: LoadedVariant, plan: Plan) -> tuple[str, ...]:
     return (_EXPECTS_FAULT.format(goal.name),) if goal.role is VariantRole.FAULT else ()
 
 
-def verify_fix(result: FixResult, *, backend: str | None = None) -> FixResult:
+def verify_fix(result: FixResult, backend: str | None = None) -> FixResult:
     """Run the network in a lab without and with the best fix, and return the result with its ``proof``.
 
     Both runs use the same expectations. A result that has no fix is returned unchanged.

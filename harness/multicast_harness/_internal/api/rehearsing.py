@@ -28,8 +28,8 @@ from .site_options import as_strings, parse_site_options
 def rehearse(  # noqa: PLR0913  one parameter for each option
     old: FilePath,
     new: FilePath | None = None,
-    *,
     commands: Sequence[FilePath] | FilePath = (),
+    *,
     steps: FilePath | None = None,
     step: Sequence[str] = (),
     rollback: bool = False,

@@ -54,7 +54,7 @@ def load_scenario(path: FilePath, variant: str | None = None) -> LoadedVariant:
 
 
 def scenario_from_data(
-    data: Mapping[str, Any], *, variant: str | None = None, path: FilePath | None = None
+    data: Mapping[str, Any], variant: str | None = None, path: FilePath | None = None
 ) -> LoadedVariant:
     """Create a scenario from a mapping that has the same keys as a scenario file.
 
@@ -160,7 +160,7 @@ def check_backend(name: str) -> None:
         raise ArgumentError("backend", str(backends.UnknownBackendError(name)))
 
 
-def predict(scenario: Source, *, seed: int | None = None, alternatives: int = 0) -> Prediction:
+def predict(scenario: Source, seed: int | None = None, alternatives: int = 0) -> Prediction:
     """Simulate a scenario in the model and evaluate its expectations.
 
     An invalid file raises ScenarioError. Errors during the simulation are returned in ``outcome.error``.
@@ -175,9 +175,9 @@ def predict(scenario: Source, *, seed: int | None = None, alternatives: int = 0)
 
 def run_scenario(  # noqa: PLR0913  one parameter for each option
     scenario: Source,
-    *,
     backend: str | None = None,
     seed: int | None = None,
+    *,
     folder: FilePath = DEFAULT_PARENT,
     listen: Listener = ignore,
     allow_programs: bool = False,

@@ -29,9 +29,9 @@ _RUNS_FOLDER = ".search"
 def search_faults(  # noqa: PLR0913  independent options
     scenario: Source,
     invariant: Invariant | None = None,
-    *,
     faults: Faults | None = None,
     budget: Budget | None = None,
+    *,
     seed: int | None = None,
     shard: str = "",
     backend: str | None = None,

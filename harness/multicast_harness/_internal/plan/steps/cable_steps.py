@@ -8,7 +8,7 @@ from itertools import permutations
 
 from multicast_harness._internal.assumptions import AssumptionCode
 from multicast_harness._internal.scenario.sections.bonds import BondMode, LacpRate
-from multicast_harness._internal.scenario.sections.links import CableDirection, Impair, Silence
+from multicast_harness._internal.scenario.sections.links import CableDirection, Impair, LinkSilence
 from multicast_harness._internal.scenario.sections.timeline import Step
 from multicast_harness._internal.scenario.unsupported import PARTITION
 from ..resolve.device_names import chassis_of, owner_of
@@ -152,7 +152,7 @@ class LinkSteps:
         if all(is_down(each) or is_mute(aggregate.ends, each.cable) for each in members):
             self._errors.assume(loc, AssumptionCode.LACP_RECOVERY, _LACP_RECOVERY)
 
-    def impair(self, step: Step, written: Silence | Impair, loc: Loc) -> Change | None:
+    def impair(self, step: Step, written: LinkSilence | Impair, loc: Loc) -> Change | None:
         """Resolve a timeline step that changes the impairments of a link: ``silence``, ``restore`` or
         ``impair``.
         """
@@ -172,7 +172,7 @@ class LinkSteps:
         impaired = [link for link in links if self._impairments.impaired(_ends(self._matching(link)))]
         return impaired or links[:1]
 
-    def _impair_link(self, step: Step, written: Silence | Impair, loc: Loc) -> Change | None:
+    def _impair_link(self, step: Step, written: LinkSilence | Impair, loc: Loc) -> Change | None:
         found = self._ends_in(written, loc)
         if found is None:
             return None

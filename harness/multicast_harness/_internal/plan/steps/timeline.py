@@ -14,7 +14,7 @@ from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.sections.connections import MoveAddress
 from multicast_harness._internal.scenario.sections.hosts import Forge
 from multicast_harness._internal.scenario.sections.images import Install
-from multicast_harness._internal.scenario.sections.links import Impair, Silence
+from multicast_harness._internal.scenario.sections.links import Impair, LinkSilence
 from multicast_harness._internal.scenario.sections.linux import LinuxStep
 from multicast_harness._internal.scenario.sections.programs import ProgramTarget
 from multicast_harness._internal.scenario.sections.switch_tree import TreeMode
@@ -273,7 +273,7 @@ class Timeline:
                 return self._program(step, here)
             case SetSwitch() as settings:
                 return self._switches.set(settings, here)
-            case Silence() | Impair() as written:
+            case LinkSilence() | Impair() as written:
                 change = self._cables.impair(step, written, here)
             case Membership() as membership:
                 return self._membership(membership, here, joins=step.join is not None)

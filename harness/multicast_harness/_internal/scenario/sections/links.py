@@ -157,7 +157,7 @@ class CableDirection(Strict):
         return self
 
 
-class Silence(CableDirection, Frames):
+class LinkSilence(CableDirection, Frames):
     """A link, or one direction of a link, that silently drops all matching frames."""
 
 

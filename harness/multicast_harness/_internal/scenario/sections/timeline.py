@@ -10,7 +10,7 @@ from .configure import Configure
 from .connections import MoveAddress
 from .hosts import Forge
 from .images import Install
-from .links import Flap, Impair, Silence
+from .links import Flap, Impair, LinkSilence
 from .linux import LinuxStep
 from .partitions import PartitionValue
 from .programs import PROGRAM_ACTIONS, ProgramSelection
@@ -122,10 +122,10 @@ class Step(Strict):
     link_up: LinkName | None = Field(
         None, description="Bring a link up. Accepts the same values as link_down."
     )
-    silence: Silence | None = Field(
+    silence: LinkSilence | None = Field(
         None, description="Silently drop frames on a link while both ends stay up, until a restore step."
     )
-    restore: Silence | None = Field(None, description="End the frame loss that a silence step started.")
+    restore: LinkSilence | None = Field(None, description="End the frame loss that a silence step started.")
     impair: Impair | None = Field(
         None, description="Impair a link from this time on, in addition to any existing impairments."
     )
