@@ -75,8 +75,9 @@ def describe_misnamed_files(files: Iterable[Path]) -> Iterator[str]:
 
 
 def _read(path: Path) -> str:
+    """Return the legible text of a file, so that a scenario in an unsupported encoding is not skipped."""
     with path.open("rb") as stream:
-        return decode(stream.read(MAX_BYTES), "replace")
+        return decode(stream.read(MAX_BYTES), "ignore").replace("\0", "")
 
 
 def _is_scenario(keys: list[str], text: str) -> bool:

@@ -6,8 +6,11 @@ from pathlib import Path
 
 import pytest
 from multicast_harness._internal.errors import ScenarioError
+from multicast_harness._internal.scenario.ownership import is_scenario_file
 from multicast_harness._internal.scenario.source import find, parse, read, to_data
 from multicast_harness._internal.scenario.source.decoding import decode
+
+from support.sites.encodings import UNSUPPORTED_ENCODINGS
 
 FILE = Path("a.scenario.yaml")
 TEXT = """\
@@ -23,17 +26,40 @@ DATA = to_data(parse(TEXT, FILE))
 
 
 @pytest.mark.parametrize(
-    "encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32", "utf-32-be"]
+    ("mark", "encoding"),
+    [("", "utf-8"), ("\ufeff", "utf-8"), ("\ufeff", "utf-16-le"), ("\ufeff", "utf-16-be")],
 )
 @pytest.mark.parametrize("ends", ["\n", "\r\n", "\r"])
-def test_every_unicode_encoding_and_line_end_is_read(tmp_path: Path, encoding: str, ends: str) -> None:
-    if encoding == "utf-32-be":
-        data = b"\0\0\xfe\xff" + TEXT.replace("\n", ends).encode(encoding)
-    else:
-        data = TEXT.replace("\n", ends).encode(encoding)
+def test_supported_encodings_and_line_ends_are_read(
+    tmp_path: Path, mark: str, encoding: str, ends: str
+) -> None:
     path = tmp_path / "x.yaml"
-    path.write_bytes(data)
+    path.write_bytes((mark + TEXT.replace("\n", ends)).encode(encoding))
     assert to_data(read(path)) == DATA
+
+
+@pytest.mark.parametrize(("mark", "encoding"), UNSUPPORTED_ENCODINGS)
+@pytest.mark.parametrize("title", ["Size", "Größe"])
+def test_scenario_in_unsupported_encoding_is_collected_and_rejected(
+    tmp_path: Path, mark: str, encoding: str, title: str
+) -> None:
+    path = tmp_path / FILE
+    path.write_bytes(f"{mark}scenario: {title}\nnetwork:\n  switches: {{}}\n".encode(encoding))
+
+    assert is_scenario_file(path)
+    with pytest.raises(ScenarioError, match="save it as UTF-8"):
+        read(path)
+
+
+@pytest.mark.parametrize(("encoding", "invalid"), [("utf-8", b"\xff"), ("utf-16-le", b"\0\xdc")])
+def test_position_of_invalid_bytes_ignores_the_byte_order_mark(
+    tmp_path: Path, encoding: str, invalid: bytes
+) -> None:
+    path = tmp_path / FILE
+    path.write_bytes("\ufeffa: 1\nb: ".encode(encoding) + invalid)
+
+    with pytest.raises(ScenarioError, match=":2:4: the file is not valid UTF-8"):
+        read(path)
 
 
 def test_decode_replaces_invalid_bytes_on_request() -> None:

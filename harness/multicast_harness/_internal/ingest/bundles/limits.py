@@ -30,6 +30,10 @@ class LimitError(InputFileError):
     """Raised when the input exceeds a limit."""
 
 
+class EncodingError(InputFileError):
+    """Raised for text in an unsupported encoding. Skipping such a file could change the verdict."""
+
+
 def format_size(size: int) -> str:
     """Format a limit in megabytes or gigabytes."""
     return f"{size // 10**9} GB" if size >= 10**9 else f"{size // 10**6} MB"

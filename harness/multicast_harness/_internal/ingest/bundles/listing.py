@@ -18,7 +18,7 @@ from typing import IO, Self
 from multicast_harness._internal.terminal import escape_name
 from . import content, limits, sosreport
 from .catalogue import is_debris, is_log_name, is_secret, is_status_file, only_resembles_secret
-from .limits import InputFileError, LimitError, format_size
+from .limits import EncodingError, InputFileError, LimitError, format_size
 from .model import Member, MemberKind, Unread
 from .names import base_name, has_archive_suffix, join, splits
 
@@ -31,6 +31,10 @@ _UNSUPPORTED = {
     b"7z\xbc\xaf\x27\x1c": "7-Zip archives are not supported; extract the archive and pass the folder",
     b"Rar!\x1a\x07": "RAR archives are not supported; extract the archive and pass the folder",
 }
+_WIDE_TEXT = re.compile(
+    rb"\xff\xfe\0\0|\0\0\xfe\xff|(?=\0{0,3}[\t\n\r -~\xa0]\0).*?(?:[\t\n\r -~]\0{1,3}){4}", re.DOTALL
+)
+"""Matches UTF-32, and UTF-16 without a byte order mark, which the parsers would take for binary data."""
 _BARE_REPOSITORY = {"HEAD", "objects", "refs"}
 _ETC_FILES = ("group", "hosts")
 """The files that identify a folder with a file named passwd as a copy of /etc."""
@@ -222,7 +226,7 @@ class Listing:
         files, reports, unread = len(self.files), len(self.sosreports), len(self.unread)
         try:
             yield
-        except LimitError:
+        except (LimitError, EncodingError):
             raise
         except InputFileError as error:
             while len(self.files) > files:
@@ -248,7 +252,7 @@ class Listing:
         try:
             self._add_content(name, source, depth, path)
         except InputFileError as error:
-            if isinstance(error, LimitError) or not is_log_name(name):
+            if isinstance(error, LimitError | EncodingError) or not is_log_name(name):
                 raise
             self._skip(name, "the log is truncated or corrupt")  # The other logs are still useful.
 
@@ -375,8 +379,12 @@ class Listing:
 def _format_problem(name: str, head: bytes) -> str:
     """Return an error message for an unsupported file format, or an empty string.
 
-    Raises InputFileError for a damaged archive.
+    Raises InputFileError for a damaged archive, and EncodingError for text in an unsupported encoding.
     """
+    if _WIDE_TEXT.match(head):
+        raise EncodingError(
+            f"{name} is encoded in UTF-32, or in UTF-16 without a byte order mark; save it as UTF-8"
+        )
     problem = next((text for signature, text in _UNSUPPORTED.items() if head.startswith(signature)), "")
     if not problem and has_archive_suffix(name):
         raise InputFileError(f"{name} is empty, truncated or not an archive; copy the file again")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -10,8 +9,10 @@ from datetime import datetime
 from enum import StrEnum
 from typing import BinaryIO, cast
 
+import webencodings
+
 from multicast_harness._internal.assumptions import Assumption, AssumptionCode
-from multicast_harness._internal.scenario.source.decoding import decode, detect_encoding
+from multicast_harness._internal.scenario.source.decoding import decode
 from .content import CHUNK_BYTES, Opener, from_bytes, reading
 from .limits import MAX_CONFIGURATION_BYTES, InputFileError, format_size
 
@@ -113,7 +114,7 @@ class Member:
         """Yield the lines without their line endings, in constant memory. Lines are truncated at 1 MiB."""
         with self.open() as stream:
             chunk, rest = stream.read(CHUNK_BYTES), ""
-            decoder = codecs.getincrementaldecoder(detect_encoding(chunk))("replace")
+            decoder = webencodings.IncrementalDecoder("utf-8", "replace")
             while chunk:
                 *complete, rest = (rest + decoder.decode(chunk)).replace("\r\n", "\n").split("\n")
                 yield from complete

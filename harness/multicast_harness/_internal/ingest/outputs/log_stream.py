@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import re
 from collections import Counter, deque
 from collections.abc import Iterator, Mapping
@@ -11,10 +10,11 @@ from datetime import datetime
 from itertools import chain
 from typing import IO
 
+import webencodings
+
 from multicast_harness._internal.facts import Place
 from multicast_harness._internal.facts.gaps import Gap, GapKind
 from multicast_harness._internal.facts.identities import AdapterNamed
-from multicast_harness._internal.scenario.source.decoding import detect_encoding
 from multicast_harness._internal.secrets import redact_journal, redact_lines
 from .base.journal_json import TIMESTAMP_FIELD
 from .base.output_format import Block, OutputFormat
@@ -216,7 +216,7 @@ def _needs_cleaning(text: str) -> bool:
 def _chunks(stream: IO[bytes]) -> Iterator[str]:
     """Yield the text in chunks of complete lines, each without its final line feed."""
     data = stream.read(_CHUNK_BYTES)
-    decoder = codecs.getincrementaldecoder(detect_encoding(data))("replace")
+    decoder = webencodings.IncrementalDecoder("utf-8", "replace")
     rest = ""
     while data:
         # A crash leaves NUL bytes in a log file, directly before the first line of the next boot.

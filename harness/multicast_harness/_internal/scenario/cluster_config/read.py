@@ -17,6 +17,7 @@ MAX_BYTES = 1_000_000
 
 The configuration of a 384-node cluster is about a tenth of this size.
 """
+_WRONG_ENCODING = "the file is not encoded in UTF-8, or in UTF-16 with a byte order mark; save it as UTF-8"
 _XML = re.compile(r"<\?xml\b[^>]*>|<!DOCTYPE\b|<cluster\b")
 _TYPOGRAPHIC = str.maketrans({**dict.fromkeys("\u201c\u201d\u201e\u201f\u2033", '"'), "\u2013": "-"})
 
@@ -42,8 +43,9 @@ def read(data: bytes | str, file: Path) -> ClusterConfig:
     try:
         text = data if isinstance(data, str) else decode(data)
     except UnicodeDecodeError as error:
-        message = "the file is not encoded in UTF-8 or UTF-16; save it as UTF-8"
-        raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
+        raise ScenarioError((Problem(file=file, line=1, column=1, message=_WRONG_ENCODING),)) from error
+    if "\0" in text:
+        raise ScenarioError((Problem(file=file, line=1, column=1, message=_WRONG_ENCODING),))
     start = _XML.search(text)
     text, is_xml = normalise(text)
     if not is_xml:

@@ -1,24 +1,13 @@
 """Decode user files to text, and undo the changes that web pages and word processors make.
 
-The default encoding is UTF-8. UTF-16 and UTF-32 are detected by their byte order mark, and UTF-16 also by a
-zero byte in the first character (YAML 1.2.2 section 5.2). Other encodings are ambiguous and are not guessed.
+A file is read as UTF-8, unless it starts with the byte order mark of UTF-16.
 """
 
 from __future__ import annotations
 
-import codecs
 import re
 
-_MARKS = (
-    (codecs.BOM_UTF32_LE, "utf-32"),
-    (codecs.BOM_UTF32_BE, "utf-32"),
-    (codecs.BOM_UTF16_LE, "utf-16"),
-    (codecs.BOM_UTF16_BE, "utf-16"),
-)
-"""The byte order marks to detect, each with its encoding.
-
-UTF-32 is tested first, because its little-endian mark starts with the little-endian mark of UTF-16.
-"""
+import webencodings
 
 _SPACES = "\u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u202f\u205f\u3000"
 _HYPHENS = "\u2010\u2011"
@@ -44,20 +33,10 @@ _SINGLE = "\u2018\u2019\u201a\u201b\u2032"
 def decode(data: bytes, errors: str = "strict") -> str:
     """Decode the contents of a file and strip the byte order mark.
 
-    Raises UnicodeDecodeError if the data is not in a Unicode encoding, unless ``errors`` selects another
-    error handler.
+    Raises UnicodeDecodeError for invalid bytes, unless ``errors`` selects another error handler.
     """
-    return data.decode(detect_encoding(data), errors)
-
-
-def detect_encoding(data: bytes) -> str:
-    """Return the name of the codec for a file that starts with the given bytes."""
-    for mark, encoding in _MARKS:
-        if data.startswith(mark):
-            return encoding
-    if b"\0" in data[:2] != b"\0\0":
-        return "utf-16-be" if data[:1] == b"\0" else "utf-16-le"
-    return "utf-8-sig"
+    text: str = webencodings.decode(data, "utf-8", errors)[0]
+    return text
 
 
 def normalise_pasted_text(text: str) -> str:

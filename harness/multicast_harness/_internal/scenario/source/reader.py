@@ -92,7 +92,7 @@ def read(path: Path) -> Node:
     except UnicodeDecodeError as error:
         if len(raw) > MAX_BYTES:
             raise ScenarioError((_too_large(start),)) from error
-        before = decode(raw[: error.start], "replace")
+        before = error.object[: error.start].decode(error.encoding)
         problem = _at_end_of(before, path).problem("the file is not valid UTF-8; save it as UTF-8")
         raise ScenarioError((problem,)) from error
 
@@ -110,6 +110,8 @@ def parse(text: str, file: Path, *, merges: bool = False) -> Node:
     if unprintable is not None:
         place = _at_end_of(text[: unprintable.start()], file)
         message = f"the control character U+{ord(unprintable[0]):04X} is not allowed in YAML"
+        if unprintable[0] == "\0":
+            message += "; the file may be in UTF-16 or UTF-32, so save it as UTF-8"
         raise ScenarioError((place.problem(message),))
     builder = _Builder(file=file, merges=merges)
     try:
