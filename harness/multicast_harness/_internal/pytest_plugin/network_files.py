@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from ..scenario.source.decoding import decode
 from ..scenario.variant_path import split
 from .shared import FIXTURE, START_KEY
 
@@ -35,4 +36,4 @@ def without_networks(items: Sequence[pytest.Item]) -> list[pytest.Item]:
 def _read_sources(modules: set[Path]) -> Iterator[str]:
     for file in modules | {folder / "conftest.py" for module in modules for folder in module.parents}:
         with suppress(OSError):
-            yield file.read_text(encoding="utf-8", errors="replace")
+            yield decode(file.read_bytes(), "replace")

@@ -12,6 +12,7 @@ from multicast_harness._internal.ingest.configs.read import read
 from multicast_harness._internal.ingest.draft.reimport.import_record import merge_assumptions
 from multicast_harness._internal.scenario.source import read as read_yaml
 from multicast_harness._internal.scenario.source import to_data
+from multicast_harness._internal.scenario.source.decoding import decode
 
 from tests.unit.ingest.draft.conftest import CLUSTER
 
@@ -78,6 +79,7 @@ def test_only_the_changed_setting_is_rewritten(layout):
     original = LAYOUTS[layout](SCENARIO.read_text(encoding="utf-8"))
     SCENARIO.write_bytes(original)
     expected = data()
+    original = decode(original).encode()  # The importer always writes UTF-8.
     assert run_import() == 0
     assert SCENARIO.read_bytes().startswith(original)
     assert run_import(SW1 + QUERIER) == 0

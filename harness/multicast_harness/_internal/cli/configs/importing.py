@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import json
 import shlex
 from collections.abc import Iterator
@@ -52,13 +51,6 @@ from ..shared.bundled import InputPath
 from ..shared.site_options import site_options
 
 _JSON = OutputKind(name="JSON file from mcast import", starts=(b"[",), mark='"platform"', suffixes=(".json",))
-_BYTE_ORDER_MARKS = {
-    codecs.BOM_UTF8: "utf-8",
-    codecs.BOM_UTF32_LE: "utf-32-le",
-    codecs.BOM_UTF32_BE: "utf-32-be",
-    codecs.BOM_UTF16_LE: "utf-16-le",
-    codecs.BOM_UTF16_BE: "utf-16-be",
-}
 _LINE_STATUSES = {fate.name.lower().replace("_", "-"): fate for fate in LineStatus}
 
 _EXAMPLES = """Create a scenario from switch and cluster configurations.
@@ -206,7 +198,7 @@ def _is_earlier_output(name: str, output: Path) -> bool:
 
 def _write(found: Site, output: Path | None, limit: int | None) -> None:
     """Print a new scenario, write it, or update an existing one. Raises HostError and ScenarioError."""
-    before, mark = _existing(output)
+    before = _existing(output)
     valid = valid_network(found, Path() if output is None or is_stream(output) else output.parent, before)
     counts = [_line_summary(configuration) for configuration in found.devices]
     if output is None:
@@ -222,17 +214,17 @@ def _write(found: Site, output: Path | None, limit: int | None) -> None:
         text, notes, status = with_import_record(text, valid.draft, found.devices), [], "written"
     if not is_stream(output):
         text = with_origin(text, found.checksums, output.parent, found.options)
-    write_output(output, mark + text.encode(_BYTE_ORDER_MARKS.get(mark, "utf-8")), option="-o")
+    write_output(output, text.encode(), option="-o")
     if assumptions := list(summarize(read_assumptions(text), limit=limit)):
         notes += [f"assumptions (listed at the end of {output}):", *(f"  {line}" for line in assumptions)]
     for line in (*counts, *notes, f"{output}: {status}; next step: mcast predict {shlex.quote(str(output))}"):
         click.echo(line, err=is_stream(output))
 
 
-def _existing(output: Path | None) -> tuple[str, bytes]:
-    """Return the text and the byte-order mark of the scenario to update. Raises ScenarioError."""
+def _existing(output: Path | None) -> str:
+    """Return the text of the scenario to update. Raises ScenarioError."""
     if output is None or not output.is_file() or is_stream(output) or output.stat().st_size == 0:
-        return "", b""
+        return ""
     try:
         source.read(output)
     except ScenarioError as error:
@@ -240,8 +232,7 @@ def _existing(output: Path | None) -> tuple[str, bytes]:
             "this file is not a readable scenario and was left unchanged; correct it, or use another name"
         )
         raise _unchanged_error(output, reason, error.problems) from error
-    data = output.read_bytes()
-    return decode(data), next((mark for mark in _BYTE_ORDER_MARKS if data.startswith(mark)), b"")
+    return decode(output.read_bytes())
 
 
 def _reimport(found: Site, drafted: Draft, before: str, output: Path) -> tuple[str, list[str], str]:

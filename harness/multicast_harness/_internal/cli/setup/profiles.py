@@ -18,6 +18,7 @@ from multicast_harness._internal.scenario import profiles
 from multicast_harness._internal.scenario.profiles import Profile
 from multicast_harness._internal.scenario.profiles.loader import FOLDER, OPTIONAL, QUERIER
 from multicast_harness._internal.scenario.profiles.model import Value
+from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.scenario.source.duration import text as duration_text
 from ..shared import common
 
@@ -113,7 +114,7 @@ def command(name: str | None, wants_json: bool, wants_yaml: bool) -> ExitCode:
             raise click.UsageError("--yaml requires a profile NAME and cannot be combined with --json")
         shipped = FOLDER / f"{load_profile(name).name}.yaml"
         file = Path(name) if profiles.is_file(name) else shipped
-        click.echo(file.read_text(encoding="utf-8"), nl=False)
+        click.echo(decode(file.read_bytes()).replace("\r\n", "\n"), nl=False)
         return ExitCode.PASSED
     if name is None:
         found = [profiles.load(profile_name) for profile_name in profiles.names()]

@@ -29,6 +29,7 @@ from multicast_harness._internal.errors import ArgumentError, HostError
 from multicast_harness._internal.plan.live_steps import LiveScenario
 from multicast_harness._internal.scenario.loader import LoadedVariant
 from multicast_harness._internal.scenario.model import Environment
+from multicast_harness._internal.scenario.source.decoding import decode
 from multicast_harness._internal.testing.fixture import Lab, LabFailure, Node, Program, open_lab
 from .baseline import run_baseline
 from .schedule import Fault, Schedule, Trial, save_schedule
@@ -203,9 +204,10 @@ class Experiment:
     def read(cls, path: Path) -> Experiment:
         """Read a saved schedule. Raises ArgumentError."""
         try:
-            return TypeAdapter(cls).validate_json(path.read_bytes())
-        except (OSError, ValidationError) as error:
-            raise ArgumentError("schedule", f"{path} is not a saved fault schedule: {error}") from None
+            return TypeAdapter(cls).validate_json(decode(path.read_bytes()))
+        except (OSError, UnicodeDecodeError, ValidationError) as error:
+            problem = f"{path} is not a saved fault schedule in UTF-8: {error}"
+            raise ArgumentError("schedule", problem) from None
 
     @contextmanager
     def open_lab(self, variant: LoadedVariant, **options: Any) -> Iterator[Lab]:

@@ -22,6 +22,7 @@ from multicast_harness._internal.engine.runner.outcome import Outcome
 from multicast_harness._internal.engine.runner.paths import relative_path
 from multicast_harness._internal.files import write_atomically
 from multicast_harness._internal.plan.types.model import Plan
+from multicast_harness._internal.scenario.source.decoding import decode
 
 MAX_ENTRIES = 10_000
 """The maximum number of entries in the durations file.
@@ -109,10 +110,10 @@ def _entries(file: Path) -> dict[str, float]:
     if not content.strip():
         return {}
     try:
-        entries = json.loads(content)["seconds"].items()  # detects the encoding of bytes
+        entries = json.loads(decode(content))["seconds"].items()
         return {name: float(value) for name, value in entries if _is_duration(value)}
     except (ValueError, KeyError, TypeError, AttributeError, RecursionError, OverflowError) as error:
-        raise _UnusableError(f"{file} is damaged or is not a durations file") from error
+        raise _UnusableError(f"{file} is damaged or is not a durations file in UTF-8") from error
 
 
 def _content(file: Path) -> bytes:
@@ -180,9 +181,9 @@ def _text(entries: Mapping[str, float]) -> str:
 
 def _require_durations_file(file: Path) -> None:
     """Raise _UnusableError if the file is not a durations file. A damaged durations file is accepted."""
-    content = _content(file).replace(b"\0", b"")  # lets the marker match in UTF-16 too
-    if content.strip() and _MARKER.encode() not in content:
-        raise _UnusableError(f"{file} is not a durations file and was left unchanged")
+    content = decode(_content(file), "replace")
+    if content.strip() and _MARKER not in content:
+        raise _UnusableError(f"{file} is not a durations file in UTF-8 and was left unchanged")
 
 
 def _is_duration(value: object) -> bool:

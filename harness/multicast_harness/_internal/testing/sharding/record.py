@@ -23,6 +23,7 @@ from multicast_harness._internal.errors import ExitCode, Problem, ScenarioError,
 from multicast_harness._internal.reporting.html.grid import result_of
 from multicast_harness._internal.reporting.results import STATES_BY_SEVERITY, Result, result_from_data
 from multicast_harness._internal.reporting.text import outcomes
+from multicast_harness._internal.scenario.source.decoding import decode
 from .durations import total_duration_s
 from .partition import Shard, ShardAssignment
 from .walk import walk
@@ -259,11 +260,11 @@ def files(folder: Path) -> Iterator[Path]:
 def read(file: Path) -> Record:
     """Read a record. Raises ScenarioError if it is damaged."""
     try:
-        return _parse(file, file.read_text(encoding="utf-8-sig").split("\n"))
+        return _parse(file, decode(file.read_bytes()).split("\n"))
     except (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
         message = (
-            f"the shard record is damaged or was written by another version of mcast ({error!r}); "
-            "run that shard again"
+            f"the shard record is damaged, is not in UTF-8, or was written by another version of mcast "
+            f"({error!r}); run that shard again"
         )
         raise ScenarioError((Problem(file=file, line=1, column=1, message=message),)) from error
 
