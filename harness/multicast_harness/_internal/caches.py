@@ -5,15 +5,16 @@ The cached data can be regenerated, so the folders are safe to delete.
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
+
+_NAME = "multicast-harness"
 
 
 def folder(name: str) -> Path:
     """Return $XDG_CACHE_HOME/multicast-harness/NAME, following the XDG Base Directory Specification."""
-    cache = os.environ.get("XDG_CACHE_HOME", "")
+    from platformdirs.unix import Unix  # noqa: PLC0415  most commands do not use the cache
+
     try:
-        base = Path(cache) if Path(cache).is_absolute() else Path.home() / ".cache"
+        return Unix(_NAME).user_cache_path / name
     except RuntimeError:  # no home directory: use Debian's placeholder
-        base = Path("/nonexistent")
-    return base / "multicast-harness" / name
+        return Path("/nonexistent", _NAME, name)

@@ -129,6 +129,7 @@ def test_prediction_with_alternatives_imports_no_cluster_code_or_other_part() ->
     assert f"{INTERNAL}.analysis.explanation.trace" in modules
     assert not modules & {f"{INTERNAL}.{name}" for name in ("site.cluster", "site.devices", "net.wire.totem")}
     assert parts_of(modules) == set()
+    assert "platformdirs" not in modules
 
 
 @pytest.mark.slow

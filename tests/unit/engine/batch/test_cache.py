@@ -101,6 +101,24 @@ def test_cache_is_stored_in_user_cache_folder(monkeypatch, tmp_path):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     assert folder_of("predictions") == tmp_path / "multicast-harness" / "predictions"
 
-    monkeypatch.setenv("XDG_CACHE_HOME", "relative")  # which the specification has ignored
+
+@pytest.mark.parametrize("value", ["relative", "~/cache", ""])
+def test_cache_home_that_is_not_absolute_is_ignored(monkeypatch, tmp_path, value):
+    monkeypatch.setenv("XDG_CACHE_HOME", value)
     monkeypatch.setenv("HOME", str(tmp_path))
+
     assert folder_of("predictions") == tmp_path / ".cache" / "multicast-harness" / "predictions"
+
+
+@pytest.mark.parametrize("home", [None, "", "relative"])
+def test_cache_of_user_without_home_is_not_in_the_current_folder(monkeypatch, home):
+    def find_no_user(uid):
+        raise KeyError(uid)
+
+    monkeypatch.setattr("pwd.getpwuid", find_no_user)
+    monkeypatch.delenv("XDG_CACHE_HOME", raising=False)
+    monkeypatch.delenv("HOME", raising=False)
+    if home is not None:
+        monkeypatch.setenv("HOME", home)
+
+    assert folder_of("predictions").as_posix() == "/nonexistent/multicast-harness/predictions"
