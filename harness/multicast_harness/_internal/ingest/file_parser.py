@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 import re
-import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
@@ -62,7 +61,6 @@ _SAVED_FILE = re.compile(
     r"(?:^|/)etc/(?:sysconfig|iptables|nftables|network|corosync)"
     r"|(?:rules\.v[46]|\.rules|\.nft|\.nmconnection|(?:nftables|corosync)\.conf)$"
 )
-_PCAPNG = bytes.fromhex("0a0d0d0a")
 _OUTPUTS = Platform(name="outputs", title="outputs", read=lambda _coverage, _device: None, marks=())
 """A placeholder for the device platform of an input file that contains only command output."""
 
@@ -444,7 +442,7 @@ def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> P
 
     listener, count, began_s, last_s = Listener(), 0, 0.0, 0.0
     with member.open() as stream:
-        _reject_pcapng(member, stream.read(len(_PCAPNG)))
+        pcap.reject_pcapng(stream, member.name, InputFileError)
     with member.open() as stream:
         try:
             for count, record in enumerate(pcap.read(stream), start=1):
@@ -461,11 +459,3 @@ def _parse_capture(member: Member, source: str, problems: list[Assumption]) -> P
     section = OutputSection(name=CAPTURE, host=member.host, first=1, last=count, verified=True, facts=facts)
     gap = Gap(kind=GapKind.NOT_CHECKED, reason="any unicast packets in capture files")
     return ParsedOutput(source=source, sections=(section,) if count else (), unknown=(), gaps=(gap,))
-
-
-def _reject_pcapng(member: Member, magic: bytes) -> None:
-    if magic == _PCAPNG:
-        raise InputFileError(
-            f"{member.name} is a pcapng file, but only pcap is supported; convert it with: "
-            f"editcap -F pcap {shlex.quote(member.name)} converted.pcap"
-        )

@@ -13,7 +13,7 @@ import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import BinaryIO, Protocol
+from typing import Protocol
 
 from ..errors import ExitCode, HarnessError, HostError
 from ..net.protocols.listening import formatting
@@ -30,7 +30,6 @@ from ..net.wire.membership import Address
 from ..streams import ProgressLine
 
 _MEMBERSHIP_REFRESH_S = 5.0
-_PCAPNG = b"\x0a\x0d\x0d\x0a"
 
 EventCallback = Callable[[Event], None]
 
@@ -282,7 +281,8 @@ class CaptureFile:
         began_s = None
         try:
             with self._path.open("rb") as file:
-                self._reject_pcapng(file)
+                pcap.reject_pcapng(file, self.name, BadCaptureError)
+                file.seek(0)
                 for captured in pcap.read(file):
                     if began_s is None:
                         began_s = captured.time_s
@@ -294,19 +294,3 @@ class CaptureFile:
                 hint = "create a capture with: tcpdump -i IFACE -w FILE"
                 raise BadCaptureError(f"{self.name}: {error}; {hint}") from error
             notes.append(f"{error}; the rest of the capture could not be read")
-
-    def _reject_pcapng(self, file: BinaryIO) -> None:
-        if file.read(len(_PCAPNG)) == _PCAPNG:
-            old, new = shlex.quote(str(self._path)), shlex.quote(str(self._converted_path()))
-            raise BadCaptureError(
-                f"{self.name} is a pcapng file, but only pcap is supported; convert it with editcap -F "
-                f"pcap {old} {new}, or tcpdump -r {old} -w {new}"
-            )
-        file.seek(0)
-
-    def _converted_path(self) -> Path:
-        """Return a suggested file name for the capture after conversion to pcap format.
-
-        The name must differ from the original name, and pcapng files often already have the suffix ``.pcap``.
-        """
-        return self._path.with_suffix(".converted.pcap" if self._path.suffix == ".pcap" else ".pcap")

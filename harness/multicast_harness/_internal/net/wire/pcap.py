@@ -7,6 +7,7 @@ opens and closes the binary files. Times are in seconds from an epoch of the cal
 
 from __future__ import annotations
 
+import shlex
 import struct
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -15,6 +16,7 @@ from typing import BinaryIO
 from .malformed import Malformed
 
 _MAGIC = {10**6: 0xA1B2C3D4, 10**9: 0xA1B23C4D}
+_PCAPNG_MAGIC = b"\x0a\x0d\x0d\x0a"
 _VERSION = (2, 4)
 _SNAP_LENGTH = 262144
 _LINKTYPE_ETHERNET = 1
@@ -64,6 +66,22 @@ def read(file: BinaryIO) -> Iterator[PcapRecord]:
         if len(frame) < kept:
             raise Malformed("the capture file is truncated in the middle of a frame")
         yield PcapRecord(time_s=seconds + fraction / units, frame=frame)
+
+
+def reject_pcapng(file: BinaryIO, name: str, error_type: type[Exception]) -> None:
+    """Raise ``error_type`` with the commands that convert a file if it is in pcapng format.
+
+    The function consumes the first bytes of the file.
+    """
+    if file.read(len(_PCAPNG_MAGIC)) != _PCAPNG_MAGIC:
+        return
+    # The new name must differ, and pcapng files often already have the suffix ".pcap".
+    suffix = ".converted.pcap" if name.endswith(".pcap") else ".pcap"
+    old, new = shlex.quote(name), shlex.quote(name.removesuffix(".pcapng").removesuffix(".pcap") + suffix)
+    raise error_type(
+        f"{name} is a pcapng file, but only pcap is supported; convert it with editcap -F pcap {old} {new}, "
+        f"or tcpdump -r {old} -w {new}"
+    )
 
 
 def _read_head(file: BinaryIO) -> tuple[str, int]:
