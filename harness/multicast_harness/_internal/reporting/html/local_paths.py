@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
-from os.path import commonprefix
 
 _ARCHIVE = re.compile(r"[^/\\]*\.(?:tar(?:\.\w+)?|t[gx]z|zip)(?:[/\\]|$)")
 _DIRECTORY = re.compile(r"(?:.*[/\\])?")
@@ -23,13 +22,22 @@ def make_path_shortener(paths: Iterable[str]) -> Callable[[str], str]:
             directories.add(path[: found.start()])
         elif directory := _directory_of(path):
             plain.add(directory)
-    shared = _directory_of(commonprefix(sorted(plain)))  # noqa: RUF071  cut at the last separator
+    shared = _common_directory(plain)
     directories |= {shared} if shared.strip("/\\") else plain
     longest_first = sorted((name for name in directories if name.strip("/\\")), key=len, reverse=True)
     if not longest_first:
         return str
     pattern = re.compile(rf"(?<![\w./\\-])(?:{'|'.join(map(re.escape, longest_first))})")
     return lambda text: pattern.sub("", text)
+
+
+def _common_directory(directories: set[str]) -> str:
+    """Return the longest directory that contains all the directories, which may use either separator."""
+    shared = min(directories, default="")
+    for directory in directories:
+        while not directory.startswith(shared):
+            shared = _directory_of(shared[:-1])
+    return shared
 
 
 def _directory_of(path: str) -> str:

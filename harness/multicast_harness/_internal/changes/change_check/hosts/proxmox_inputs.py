@@ -6,6 +6,7 @@ import posixpath
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
+from pathlib import PurePosixPath
 
 from multicast_harness._internal.assumptions import Assumption
 from multicast_harness._internal.ingest.bundles import Member
@@ -57,10 +58,11 @@ def proxmox_files(site: Site) -> dict[str, ProxmoxFile]:
 
 def nearest_files(files: Mapping[str, ProxmoxFile], kind: str, key: str) -> list[str]:
     """Return the keys of the files of a kind that share the most folders with another file."""
+    folders = set(PurePosixPath(key).parents)
     shared_folders = {}
     for candidate, file in files.items():
         if file.kind == kind:
-            shared_folders[candidate] = posixpath.commonprefix([key, candidate]).count("/")
+            shared_folders[candidate] = len(folders.intersection(PurePosixPath(candidate).parents))
     most = max(shared_folders.values(), default=0)
     return [candidate for candidate, count in shared_folders.items() if count == most]
 
