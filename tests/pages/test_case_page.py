@@ -209,6 +209,7 @@ def test_a_short_outage_in_days_of_logs_can_be_found_and_zoomed(opened, plan):
         (["/home/me/site/n1/etc/x", "/home/me/site/n2/etc/x"], ["n1/etc/x", "n2/etc/x"]),
         (["/home/me/x.txt", "/srv/y.txt", "n1"], ["x.txt", "y.txt", "n1"]),
         ([r"C:\cases\x.txt"], ["x.txt"]),
+        ([r"C:\cases\n1\x.txt", r"C:\cases\n10\x.txt"], [r"n1\x.txt", r"n10\x.txt"]),
     ],
 )
 def test_local_directories_are_removed(paths, shown):

@@ -127,7 +127,7 @@ def test_failure_to_store_durations_does_not_fail_session(session, pytester):
     pytester.path.joinpath("mine.json").write_text("mine", encoding="utf-8")
     done = session("--harness-durations", "mine.json", "-k", "fine", "-n", "2")
     assert done.ret == pytest.ExitCode.OK
-    done.stdout.fnmatch_lines(["mine.json is not a durations file and was left unchanged"])
+    done.stdout.fnmatch_lines(["mine.json is not a durations file in UTF-8 and was left unchanged"])
 
 
 @pytest.fixture

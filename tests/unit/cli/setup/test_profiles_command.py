@@ -67,6 +67,15 @@ def test_yaml_option_exports_shipped_profile_for_customisation(mcast: Mcast, sce
     assert mcast("profiles", "--yaml").code is ExitCode.BAD_INPUT
 
 
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_yaml_option_prints_profile_saved_on_windows(mcast: Mcast, tmp_path: Path, encoding: str) -> None:
+    text = mcast("profiles", "class-b", "--yaml").out
+    file = tmp_path / "saved.profile.yaml"
+    file.write_text(text, encoding=encoding, newline="\r\n")
+
+    assert mcast("profiles", str(file), "--yaml").out == text
+
+
 def test_infinite_duration_is_printed_as_for_ever(mcast: Mcast) -> None:
     assert "for ever" in mcast("profiles", "netgear-m4300").out
 

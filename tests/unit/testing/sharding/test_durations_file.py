@@ -42,6 +42,14 @@ def test_file_saved_by_editor_is_read_identically(file, encoding, end):
     assert durations.read(file).seconds == {**KNOWN, "c": 1.0}
 
 
+def test_file_in_unsupported_encoding_is_reported_and_left_unchanged(file):
+    content = file.read_text(encoding="utf-8").encode("utf-32")
+    file.write_bytes(content)
+    assert "UTF-8" in durations.read(file).problem
+    assert "UTF-8" in durations.store(file, {"c": 1.0})
+    assert file.read_bytes() == content
+
+
 def test_file_with_sorted_keys_is_still_recognised(file):
     file.write_text(json.dumps(json.loads(file.read_text("utf-8")), sort_keys=True), encoding="utf-8")
     assert durations.store(file, {"c": 1.0}) == ""
@@ -51,7 +59,7 @@ def test_corrupt_file_is_reported_and_recreated(file):
     file.write_text(file.read_text(encoding="utf-8")[:-20], encoding="utf-8")
     found = durations.read(file)
     assert found.seconds == {}
-    assert found.problem == f"{file} is damaged or is not a durations file"
+    assert found.problem == f"{file} is damaged or is not a durations file in UTF-8"
     assert durations.store(file, {"c": 1.0}) == f"{found.problem}; it was replaced with a new file"
     assert durations.read(file).seconds == {"c": 1.0}
 
@@ -60,7 +68,9 @@ def test_corrupt_file_is_reported_and_recreated(file):
 def test_unrelated_file_is_not_overwritten(tmp_path, content):
     file = tmp_path / "mine.json"
     file.write_text(content, encoding="utf-8")
-    assert durations.store(file, {"c": 1.0}) == f"{file} is not a durations file and was left unchanged"
+    assert (
+        durations.store(file, {"c": 1.0}) == f"{file} is not a durations file in UTF-8 and was left unchanged"
+    )
     assert file.read_text(encoding="utf-8") == content
 
 
