@@ -70,7 +70,7 @@ def test_yaml_option_exports_shipped_profile_for_customisation(mcast: Mcast, sce
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_yaml_option_prints_profile_saved_on_windows(mcast: Mcast, tmp_path: Path, encoding: str) -> None:
     text = mcast("profiles", "class-b", "--yaml").out
-    file = tmp_path / "saved.profile.yaml"
+    file = tmp_path / "class-b.profile.yaml"
     file.write_text(text, encoding=encoding, newline="\r\n")
 
     assert mcast("profiles", str(file), "--yaml").out == text

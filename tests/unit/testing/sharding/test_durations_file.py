@@ -123,7 +123,7 @@ def test_concurrent_writers_lose_no_entries(tmp_path):
     code = (
         "import sys; from pathlib import Path\n"
         "from multicast_harness._internal.testing.sharding import durations\n"
-        "for one in range(20): assert not durations.enter(Path(sys.argv[1]), {f'{sys.argv[2]} {one}': 1})"
+        "for one in range(20): assert not durations.store(Path(sys.argv[1]), {f'{sys.argv[2]} {one}': 1})"
     )
     writers = [subprocess.Popen([sys.executable, "-c", code, file, name]) for name in "ab"]
     assert [writer.wait(60) for writer in writers] == [0, 0]
