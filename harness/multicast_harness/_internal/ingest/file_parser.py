@@ -41,7 +41,12 @@ from .draft.outputs import Outputs, outputs
 from .host_inputs import RunningState
 from .outputs.base.log_lines import is_log_line
 from .outputs.base.parsed_output import OutputSection, ParsedOutput
-from .outputs.base.terminal_cleanup import mark_typography
+from .outputs.base.terminal_cleanup import (
+    TYPOGRAPHY_MARK,
+    has_pasted_spaces,
+    mark_typography,
+    with_ascii_spaces,
+)
 from .outputs.base.text import Line, numbered_lines, parse_prompt
 from .outputs.firewall.nft_scripts import FLUSH_RULESET
 from .outputs.log_stream import read_log
@@ -283,19 +288,37 @@ class FileParser:
             return replace(file, status=FileStatus.OUTPUT, problem=problem)
         else:
             problem = "this file is not in a recognised configuration format"
+        if mark := TYPOGRAPHY_MARK.search(text):
+            line = text.count("\n", 0, mark.start()) + 1
+            problem += f"; retype line {line}, which contains the typographic character {mark[0]}"
         return replace(file, status=FileStatus.UNRECOGNISED, problem=problem)
 
 
 def _read_text(member: Member, limit: int) -> str:
     """Return the text of a file. Raises InputFileError if it exceeds ``limit`` bytes or is nested too deeply.
 
-    A host's own file is protected from the repair of typography, which is meant for pasted text.
+    A host's own file is protected from the repair of typography, except for the spaces of a pasted copy.
     """
     text = member.text(limit)
     if line := find_excess_nesting(text):
         raise InputFileError(f"{member.name} is nested more than {MAX_DEPTH} levels deep in line {line}")
-    is_saved = isinstance(member, NetworkFiles) or member.path or _SAVED_FILE.search(member.name)
-    return mark_trailing_blanks(mark_typography(text)) if is_saved else text
+    if not _is_host_file(member):
+        return text
+    if is_pasted_copy(member, text):
+        text = with_ascii_spaces(text)
+    return mark_trailing_blanks(mark_typography(text))
+
+
+def _is_host_file(member: Member) -> bool:
+    return isinstance(member, NetworkFiles) or bool(member.path or _SAVED_FILE.search(member.name))
+
+
+def is_pasted_copy(member: Member, text: str) -> bool:
+    """Return whether the typographic spaces in a host's file are attributed to copying, and are repaired.
+
+    The files of a snapshot come directly from the host, whose programs do not repair them.
+    """
+    return _is_host_file(member) and member.snapshot is None and has_pasted_spaces(text)
 
 
 def service_output(member: Member, source: str, service: str) -> ParsedOutput:

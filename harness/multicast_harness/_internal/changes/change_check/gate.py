@@ -42,7 +42,7 @@ from .hosts.changes import host_findings
 from .hosts.firewall_lines import firewall_findings
 from .hosts.ignored_bridges import ignored_bridge_findings
 from .ignored_changes import ignored_change_notes
-from .inputs.snapshot_files import input_findings
+from .inputs.snapshot_files import input_findings, pasted_copies
 from .inventory import Inventory
 from .line_diff import EndangeredNeed, SettingChange, Unverified
 from .losses import ConnectivityLoss
@@ -321,6 +321,7 @@ class ChangeCheck:
             findings = run_checks(
                 CheckedChange(findings, self.needs, sites, self._hosts), self._options.scope
             )
+        findings += pasted_copies(self._after)
         return list(
             with_boot_doubts(findings, *sites, self.needs, requires_healthy=self._options.require_healthy)
         )

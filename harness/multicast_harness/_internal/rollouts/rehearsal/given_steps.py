@@ -9,6 +9,7 @@ from pathlib import Path
 from multicast_harness._internal.changes.needs.state import is_same_config
 from multicast_harness._internal.errors import ArgumentError
 from multicast_harness._internal.ingest.bundles import open_inputs
+from multicast_harness._internal.ingest.outputs.base.terminal_cleanup import with_ascii_spaces
 from ..procedures.ordering import proxmox
 from ..procedures.ordering.procedures import RolloutProcedure
 from ..procedures.ordering.steps import RolloutStep, StepTransition, perform
@@ -91,7 +92,7 @@ def _numbered_lines(file: Path) -> Iterator[tuple[int, str]]:
         raise ArgumentError("steps", f"{file} is too large ({limit}); give at most {MAX_STEPS} steps")
     for member in open_inputs([str(file)]).members:
         # A pipe or a compressed file shows its size only when it is read.
-        yield from enumerate(member.text(MAX_FILE_BYTES).splitlines(), 1)
+        yield from enumerate(with_ascii_spaces(member.text(MAX_FILE_BYTES)).splitlines(), 1)
 
 
 def given_procedure(parser: StepParser, lines: Sequence[StepLine]) -> RolloutProcedure:

@@ -38,9 +38,16 @@ from multicast_harness._internal.ingest.edited_archives import (
     unchanged_outputs,
 )
 from multicast_harness._internal.ingest.file_keys import file_key
-from multicast_harness._internal.ingest.file_parser import FileParser, FileStatus, InputFile, digest_of
+from multicast_harness._internal.ingest.file_parser import (
+    FileParser,
+    FileStatus,
+    InputFile,
+    digest_of,
+    is_pasted_copy,
+)
 from multicast_harness._internal.ingest.host_inputs import is_sysctl, network_files
 from multicast_harness._internal.ingest.load import Site, reject_nested_copy
+from multicast_harness._internal.ingest.service_inputs import read_text
 from multicast_harness._internal.ingest.switch_state import with_reported_mtus
 from multicast_harness._internal.site_options import NO_OPTIONS, SiteOptions
 from ..line_diff import Unverified
@@ -281,6 +288,18 @@ def input_findings(old: Site, new: Site) -> Iterator[Unverified | Assumption]:
     yield from (before | current).values()
     yield from _unverified_faults(new_faults, before, old, new)
     yield from _cluster_file_findings(old, new)
+
+
+def pasted_copies(new: Site) -> Iterator[Unverified]:
+    """Yield the files of hosts that were evaluated with repaired spaces, but would be installed without."""
+    reason = (
+        "this file has typographic spaces, such as U+00A0, which were read as ordinary spaces, "
+        "but which its program may reject"
+    )
+    for file in new.files:
+        if is_pasted_copy(file.member, read_text(file.member)):
+            remedy = "replace them with ordinary spaces"
+            yield Unverified(file=file.member.name, reason=reason, remedy=remedy, needs_input=True)
 
 
 def _unverified_faults(

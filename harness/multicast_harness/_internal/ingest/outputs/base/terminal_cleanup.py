@@ -30,9 +30,12 @@ _MOVES = re.compile(
 )
 _MAX_COLUMN = 4000
 """The maximum cursor column when emulating a terminal. No known output format has wider lines."""
+_SPACES = "\xa0\u2002\u2003\u2007\u2009\u202f\u3000"
+_TYPOGRAPHIC_SPACE = re.compile(f"[{_SPACES}]")
+_INDENTATION = re.compile(rf"^[ \t{_SPACES}]+(?=\S)", re.MULTILINE)
 _TO_ASCII = str.maketrans(
     {
-        **dict.fromkeys("\xa0\u2002\u2003\u2007\u2009\u202f\u3000", " "),
+        **dict.fromkeys(_SPACES, " "),
         **dict.fromkeys("\u201c\u201d\u201e", '"'),
         **dict.fromkeys("\u2018\u2019", "'"),
     }
@@ -97,6 +100,22 @@ def mark_typography(text: str) -> str:
     return _SAVED_TOKEN.sub(
         lambda match: f"[U+{ord(match[0]):04X}]" if match["typographic"] else match[0], text
     )
+
+
+def has_pasted_spaces(text: str) -> bool:
+    """Return whether typographic spaces replace the spaces or the indentation throughout a file.
+
+    Such a file is a copy from a web page. If only some lines have them, they may have been pasted on a host.
+    """
+    if text.isascii() or not _TYPOGRAPHIC_SPACE.search(text):
+        return False
+    indentations = _INDENTATION.findall(text)
+    return " " not in text or (bool(indentations) and not any(map(str.isascii, indentations)))
+
+
+def with_ascii_spaces(text: str) -> str:
+    """Replace each typographic space with an ASCII space."""
+    return _TYPOGRAPHIC_SPACE.sub(" ", text)
 
 
 def pager_lines(text: str) -> set[int]:
