@@ -23,6 +23,7 @@ from ..net.protocols.firewall.rules import (
     UnmodelledEffect,
     UnsupportedRuleError,
 )
+from .rule_files import count_open_braces
 
 IP_TOOLS = frozenset({"iptables", "ip6tables", "nft"})
 """The tools whose rules can be evaluated."""
@@ -170,12 +171,6 @@ def _is_alike(chain: Chain, other: Chain | None) -> bool:
         return False
     actions = ({rule.action, twin.action} for rule, twin in zip(chain.rules, other.rules, strict=True))
     return all(len(pair - {RuleAction.UNKNOWN}) <= 1 for pair in actions)
-
-
-def count_open_braces(text: str) -> int:
-    """Return the number of braces that a line of nft opens, minus the number that it closes."""
-    code = re.sub(r'"[^"]*"|#.*', "", text)
-    return code.count("{") - code.count("}")
 
 
 @dataclass(frozen=True, kw_only=True)

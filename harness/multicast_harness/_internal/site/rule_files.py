@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from enum import Enum, auto
 
@@ -47,3 +48,9 @@ class LoadError:
     def cause(self) -> tuple[str, str]:
         """The value that is equal for the same error in another line or file."""
         return self.message, self.subject
+
+
+def count_open_braces(text: str) -> int:
+    """Return the number of braces that a line of nft opens, minus the number that it closes."""
+    code = re.sub(r'"[^"]*"|#.*', "", text)
+    return code.count("{") - code.count("}")

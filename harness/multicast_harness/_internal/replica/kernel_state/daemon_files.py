@@ -26,7 +26,8 @@ from multicast_harness._internal.secrets import FILE_FORMATS, HIDDEN, redact_set
 from multicast_harness._internal.site.cluster import ClusterConfig
 from multicast_harness._internal.site.corosync_keys import HEADER, Trait, has_trait, split_key
 from multicast_harness._internal.site.etc_hosts import parse_hosts
-from multicast_harness._internal.site.firewall import block_range, count_open_braces
+from multicast_harness._internal.site.firewall import block_range
+from multicast_harness._internal.site.rule_files import count_open_braces
 from .model import HostState
 
 HOSTS = "/etc/hosts"

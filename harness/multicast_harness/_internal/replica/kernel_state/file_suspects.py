@@ -10,7 +10,8 @@ from itertools import chain
 from typing import TypeVar
 
 from multicast_harness._internal.ingest.bundles import Member
-from multicast_harness._internal.site.firewall import block_range, count_open_braces
+from multicast_harness._internal.site.firewall import block_range
+from multicast_harness._internal.site.rule_files import count_open_braces
 from .daemon_files import AUTHKEY, COROSYNC, HOSTS, KEEPALIVED, find_source, link_names, resolve_name
 from .model import DeviceChange, HostState, LineEdit, StateClass, Suspect
 

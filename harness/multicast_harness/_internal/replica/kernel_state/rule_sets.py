@@ -16,18 +16,14 @@ from multicast_harness._internal.ingest.outputs.firewall.iptables_listing import
 )
 from multicast_harness._internal.net.protocols.firewall.rules import RuleAction
 from multicast_harness._internal.secrets import HIDDEN, redact_rules
-from multicast_harness._internal.site.firewall import (
-    block_range,
-    count_open_braces,
-    disable_rule,
-    parse_rule_lines,
-)
+from multicast_harness._internal.site.firewall import block_range, disable_rule, parse_rule_lines
 from multicast_harness._internal.site.lab_rules import rewrite_for_lab
 from multicast_harness._internal.site.linux_commands import (
     LinuxCommand,
     command,
     find_rejection,
 )
+from multicast_harness._internal.site.rule_files import count_open_braces
 from .model import HostState, RestoreStep
 
 _Chain = tuple[str, str, str]

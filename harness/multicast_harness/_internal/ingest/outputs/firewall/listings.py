@@ -8,7 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from multicast_harness._internal.site.firewall import ListedRule, Listing, count_open_braces
+from multicast_harness._internal.site.firewall import ListedRule, Listing
+from multicast_harness._internal.site.rule_files import count_open_braces
 from ..base.text import Line
 from .iptables_listing import RuleLine, convert_listing, without_padding
 

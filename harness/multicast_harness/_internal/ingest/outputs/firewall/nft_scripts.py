@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from multicast_harness._internal.net.protocols.firewall.nft_statements import expand_variables, statements
 from multicast_harness._internal.net.protocols.firewall.rules import UnsupportedRuleError
-from multicast_harness._internal.site.firewall import count_open_braces
+from multicast_harness._internal.site.rule_files import count_open_braces
 from ..base.text import Line
 
 _TABLE = re.compile(r"(?:add |create )?(?=table )")
