@@ -1,1 +1,0 @@
-"""The implementation. Only the names that modules outside this package export are public."""
